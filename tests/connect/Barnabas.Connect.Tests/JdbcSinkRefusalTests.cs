@@ -124,7 +124,7 @@ public sealed class JdbcSinkRefusalTests(PostgreSql server)
                 StringComparison.Ordinal
             );
         // Each row is reported once, regardless of the number of retries.
-        Assert.Equal(isTolerant ? [4L, 5] : [], sink.Rejected.Select(row => row.Offset));
+        Assert.Equal(isTolerant ? [5L, 4] : [], sink.Rejected.Select(row => row.Offset));
         Assert.Equal(isTolerant ? 3L : 2L, await PostgreSql.QueryAsync(database, "select count(*) from t"));
     }
 

@@ -2,7 +2,7 @@ using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Tasks;
 
-/// <summary>Decides when a sink's unfinished put is repeated, and how many records the task may read ahead meanwhile. No I/O; used by the task's loop.</summary>
+/// <summary>Decides when a sink's unfinished put is repeated, and how far the task may read ahead meanwhile. No I/O; used by the task's loop.</summary>
 internal sealed class PutRetry(TimeProvider time)
 {
     // Above the default of max.poll.records, so that a full poll can be followed by another.

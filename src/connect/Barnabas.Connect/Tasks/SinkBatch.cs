@@ -16,19 +16,9 @@ internal sealed class SinkBatch
     /// <summary>The offset after the last polled record of each partition, before any transform.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Next => _next;
 
-    /// <summary>Keeps only the records that the sink has not acknowledged, and returns the offset of each partition's first remaining record.</summary>
-    public Dictionary<TopicPartition, long> Retain(IReadOnlyList<SinkRecord> remaining)
-    {
-        Records = remaining;
-        var next = new Dictionary<TopicPartition, long>(_next);
-        foreach (var record in remaining)
-        {
-            var partition = new TopicPartition(record.OriginalTopic, record.OriginalPartition);
-            next[partition] = Math.Min(next[partition], record.Offset);
-        }
-
-        return next;
-    }
+    /// <summary>Keeps only the records that the sink has not acknowledged, and returns their offsets by partition.</summary>
+    public ILookup<TopicPartition, long> Retain(IReadOnlyList<SinkRecord> remaining) =>
+        (Records = remaining).ToLookup(record => new TopicPartition(record.OriginalTopic, record.OriginalPartition), record => record.Offset);
 
     public void Add(IReadOnlyList<SinkRecord> records) => Records = Records.Count == 0 ? records : [.. Records, .. records];
 

@@ -32,4 +32,7 @@ internal static partial class SinkLogMessages
         Message = "Task {Task} took {Duration} to process {Count} records, more than half of max.poll.interval.ms. Limiting its polls to {Limit} records."
     )]
     public static partial void PollsLimited(ILogger logger, ConnectorTaskId task, int count, TimeSpan duration, int limit);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} failed to read its committed offsets: {Reason}. It may write some records again.")]
+    public static partial void AcknowledgementsNotRead(ILogger logger, ConnectorTaskId task, string reason);
 }

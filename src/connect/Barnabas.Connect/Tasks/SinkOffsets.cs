@@ -43,6 +43,22 @@ internal sealed class SinkOffsets
         progress.TopicId = topicId;
     }
 
+    /// <summary>Applies the metadata of an opened partition's committed offset.</summary>
+    public void Restore(TopicPartition partition, OffsetAndMetadata committed)
+    {
+        var progress = _partitions[partition];
+        (progress.Acknowledged, progress.RewindOffset) = (AcknowledgedRanges.Parse(committed, progress.TopicId), committed.Offset);
+    }
+
+    /// <summary>Whether any partition has records that must not be put although they follow its committed offset.</summary>
+    public bool HasAcknowledged() => _partitions.Values.Any(progress => !progress.Acknowledged.IsEmpty);
+
+    public bool IsAcknowledged(TopicPartition partition, long offset) => _partitions[partition].Acknowledged.Contains(offset);
+
+    /// <summary>Records that all polled records of a partition are durable, except those with the remaining offsets.</summary>
+    public void Acknowledge(TopicPartition partition, IEnumerable<long> remaining, long next) =>
+        _partitions[partition].Acknowledged = _partitions[partition].Acknowledged.After(remaining, next);
+
     /// <summary>Sets the starting position of each partition that has none yet, if the consumer knows it.</summary>
     public void FindStarts(Func<TopicPartition, OffsetAndMetadata?> positionOf)
     {
@@ -76,6 +92,7 @@ internal sealed class SinkOffsets
     {
         var progress = _partitions[partition];
         progress.MoveTo(new OffsetAndMetadata(offset));
+        progress.Acknowledged = AcknowledgedRanges.None;
         if (!progress.IsCommitDue)
             progress.Durable = null;
     }
@@ -103,9 +120,12 @@ internal sealed class SinkOffsets
             return "it belongs to a deleted topic of the same name";
         progress.OffsetsOfDeletedTopic = [];
         progress.RewindOffset = offset;
-        if (offset == progress.Durable?.Offset)
+        var metadata = progress.Acknowledged.ToMetadata(offset, progress.TopicId);
+        if (metadata.Length == 0)
+            progress.Acknowledged = AcknowledgedRanges.None;
+        if (offset == progress.Durable?.Offset && metadata == progress.Durable.Metadata)
             return null;
-        progress.Durable = new OffsetAndMetadata(offset, progress.EpochBefore(offset));
+        progress.Durable = new OffsetAndMetadata(offset, progress.EpochBefore(offset), metadata);
         (progress.IsCommitDue, progress.IsCommitted) = (true, false);
         return null;
     }
@@ -162,6 +182,8 @@ internal sealed class SinkOffsets
         /// <summary>The last offset from the sink's pre-commit, or else the starting position.</summary>
         public OffsetAndMetadata? Durable { get; set; }
 
+        public AcknowledgedRanges Acknowledged { get; set; } = AcknowledgedRanges.None;
+
         public bool IsCommitDue { get; set; }
 
         public bool IsCommitted { get; set; }
@@ -171,12 +193,16 @@ internal sealed class SinkOffsets
         {
             OffsetsOfDeletedTopic = [.. new[] { Accepted, Durable?.Offset }.Where(offset => offset > 0)];
             (Accepted, Durable, IsCommitDue, IsCommitted) = (null, null, true, false);
+            Acknowledged = AcknowledgedRanges.None;
         }
 
         public void Start(OffsetAndMetadata position)
         {
+            // The log was truncated, so other records have those offsets.
+            if (position.Offset < RewindOffset)
+                Acknowledged = AcknowledgedRanges.None;
             MoveTo(position);
-            (Durable, IsCommitted) = (position, false);
+            (Durable, IsCommitted) = (position with { Metadata = Acknowledged.ToMetadata(position.Offset, TopicId) }, false);
         }
 
         public void MoveTo(OffsetAndMetadata position)

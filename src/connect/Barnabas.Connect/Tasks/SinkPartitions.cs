@@ -1,4 +1,5 @@
 using Barnabas.Client.Consumer;
+using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
 
@@ -63,6 +64,39 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
     {
         offsets.Accept(next);
         ledger.Accept(next);
+    }
+
+    /// <summary>Accepts the records of the batch that the sink has acknowledged, and keeps the others for a retry.</summary>
+    /// <param name="remaining">The other records.</param>
+    /// <param name="isDurable">Whether the sink has no buffer, so that acknowledgements behind a remaining record can be committed too.</param>
+    public void AcceptAllBut(IReadOnlyList<SinkRecord> remaining, bool isDurable)
+    {
+        var pending = batch.Retain(remaining);
+        Accept(batch.Next.ToDictionary(next => next.Key, next => pending[next.Key].Append(next.Value).Min()));
+        if (!isDurable)
+            return;
+        foreach (var (partition, next) in batch.Next)
+            offsets.Acknowledge(partition, pending[partition].Where(offset => offset < next).Order(), next);
+    }
+
+    /// <summary>Reads which records after the committed offsets an earlier owner has written. If that fails, they are written again.</summary>
+    /// <returns>The exception, or null.</returns>
+    public async Task<Exception?> RestoreAcknowledgedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var (partition, committed) in await consumer.CommittedAsync(partitions, cancellationToken: cancellationToken))
+            {
+                if (committed is { Metadata.Length: > 0 })
+                    offsets.Restore(partition, committed);
+            }
+
+            return null;
+        }
+        catch (Exception error) when (error is KafkaException or TimeoutException or OperationCanceledException or ObjectDisposedException)
+        {
+            return error;
+        }
     }
 
     public void Remove(IReadOnlyCollection<TopicPartition> partitions)

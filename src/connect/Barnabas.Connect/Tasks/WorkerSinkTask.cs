@@ -244,6 +244,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     {
         // Before any conversion can fail, because the consumer's positions are already past the whole poll.
         TrackOffsets(polled);
+        if (!_mayBuffer && _offsets.HasAcknowledged())
+            polled.RemoveAll(result => _offsets.IsAcknowledged(result.TopicPartition, result.Offset));
         _ledger.Read(polled);
         Records.BufferWaitsFor(_ledger.BufferCondition ?? Acceptance);
         var records = new List<SinkRecord>(polled.Count);
@@ -305,7 +307,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         finally
         {
             if (_context.EndPut(offered) is var remaining && remaining.Count < offered.Count)
-                _partitions.Accept(_batch.Retain(remaining));
+                _partitions.AcceptAllBut(remaining, isDurable: !_mayBuffer);
         }
 
         _problems.PutEnded(retriableError);
@@ -421,6 +423,9 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         using (Watch("Kafka to return the metadata of the assigned topics"))
             if (await _partitions.PinTopicIdsAsync(partitions, Stopping) is { } error)
                 SinkLogMessages.MetadataNotRefreshed(Logger, Id, error.Message);
+        using (Watch("Kafka to return the offsets of group {0}", _setup.Consumer.Options.GroupId))
+            if (!_mayBuffer && await _partitions.RestoreAcknowledgedAsync(partitions, Stopping) is { } error and not OperationCanceledException)
+                SinkLogMessages.AcknowledgementsNotRead(Logger, Id, error.Message.TrimEnd('.'));
         if (IsAbandoned)
             return;
         try

@@ -10,7 +10,8 @@ namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>
 /// Writes each put atomically in one transaction. If the database rejects a put, the invalid rows are isolated: either the valid rows are written and the
-/// others reported, or the task fails and names the first. If the database is at fault, the whole put is retried.
+/// others reported, or the task fails and names the first. If the database is at fault, the whole put is retried. If errors are tolerated, only the
+/// rows that lack their parent are retried.
 /// </summary>
 public sealed class JdbcSinkTask : SinkTask
 {
@@ -25,8 +26,13 @@ public sealed class JdbcSinkTask : SinkTask
     private RecordWriter? _writer;
     private SinkTaskContext? _context;
     private DbConnection? _connection;
-    private (long Transaction, SinkRecord First, int Count)? _uncertain;
+    private OrphanRows? _orphans;
+    private (long Transaction, HashSet<SinkRecord> Records)? _uncertain;
     private int _retriesLeft;
+
+    // The number of records that the last put has left for a retry, and the start of the current backoff.
+    private int _remaining;
+    private long _backoffStartedAt;
 
     /// <summary>The registered dialects.</summary>
     internal IReadOnlyList<IDatabaseDialectProvider> Dialects { get; init; } = [];
@@ -41,6 +47,8 @@ public sealed class JdbcSinkTask : SinkTask
         _connections = new Connections(dialect, _config.Values, context.Time, context.Logger) { WaitsFor = context.WaitsFor };
         _writer = new RecordWriter(_dialect, _config, context.ConnectorName, context.Logger);
         _retriesLeft = _config.Values.GetInt("max.retries");
+        _orphans = new OrphanRows(_retriesLeft);
+        context.RetryDelay = _config.Values.GetMilliseconds("retry.backoff.ms");
         return Task.CompletedTask;
     }
 
@@ -49,30 +57,71 @@ public sealed class JdbcSinkTask : SinkTask
     {
         if (records.Count == 0)
             return;
+
+        // Records that were read ahead cause early retries, which must not shorten the time that max.retries allows.
+        var isEarly = _remaining > 0 && records.Count > _remaining && _context!.Time.GetElapsedTime(_backoffStartedAt) < _context.RetryDelay;
+        if (!isEarly)
+            _backoffStartedAt = _context!.Time.GetTimestamp();
+        _remaining = 0;
+        List<RejectedRecord> waiting = [];
         try
         {
             _connection ??= await _connections!.OpenAsync(cancellationToken);
-            if (!await IsAlreadyCommittedAsync(_connection, records, cancellationToken))
-                await WriteAsync(_connection, records, cancellationToken);
-            _uncertain = null;
+            records = await WithoutCommittedAsync(_connection, records, cancellationToken);
+            if (records.Count > 0)
+                await WriteAsync(_connection, records, waiting, cancellationToken);
             _retriesLeft = _config!.Values.GetInt("max.retries");
+            if (waiting.Count > 0)
+                AcknowledgeAll(Written(records, waiting));
         }
         catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
         {
-            await RetryOrFailAsync(new TimeoutException(error.Message, error));
+            await RetryOrFailAsync(new TimeoutException(error.Message, error), isEarly);
+        }
+        catch (OvertakenRowException)
+        {
+            // The put was rolled back, and is retried without later records.
+            _orphans!.OnPut(waiting, countsAsRetry: true);
+            throw MissingParent(waiting);
         }
         catch (Exception error) when (WriteFailures.IsRetriable(error) || (_retriesLeft > 0 && WriteFailures.ViolatesForeignKey(error)))
         {
             if (error is UncertainCommitException commit)
-                _uncertain = (commit.Transaction, records[0], records.Count);
-            await RetryOrFailAsync(error);
+                _uncertain = (commit.Transaction, Written(records, waiting));
+            if (error is MissingTargetException { IsUndecided: true })
+                ReadAhead(records.Count);
+            await RetryOrFailAsync(error, isEarly);
         }
+
+        _orphans!.OnPut(waiting, countsAsRetry: !isEarly);
+        if (waiting.Count == 0)
+            return;
+        ReadAhead(waiting.Count);
+        throw MissingParent(waiting);
     }
 
     /// <inheritdoc/>
     public override Task StopAsync() => _connection is { } connection ? _connections!.CloseAsync(() => connection.DisposeAsync().AsTask()) : Task.CompletedTask;
 
-    private async Task WriteAsync(DbConnection connection, IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    private static HashSet<SinkRecord> Written(IReadOnlyList<SinkRecord> records, List<RejectedRecord> waiting)
+    {
+        var written = new HashSet<SinkRecord>(records, ReferenceEqualityComparer.Instance);
+        written.ExceptWith(waiting.Select(row => row.Record));
+        return written;
+    }
+
+    private static RetriableException MissingParent(List<RejectedRecord> waiting) =>
+        new($"The {RecordCheck.Place(waiting[0].Record)} waits for its parent row: {WriteFailures.Describe(waiting[0].Error)}", waiting[0].Error);
+
+    private void ReadAhead(int remaining) => (_context!.IsReadAheadRequested, _remaining) = (true, remaining);
+
+    private void AcknowledgeAll(IEnumerable<SinkRecord> records)
+    {
+        foreach (var record in records)
+            _context!.Acknowledge(record);
+    }
+
+    private async Task WriteAsync(DbConnection connection, IReadOnlyList<SinkRecord> records, List<RejectedRecord> waiting, CancellationToken cancellationToken)
     {
         try
         {
@@ -87,7 +136,13 @@ public sealed class JdbcSinkTask : SinkTask
             }
 
             var refused = new List<RejectedRecord>();
-            await _writer!.WriteValidRowsAsync(connection, records, row => Refuse(row, refused), () => ReportAsync(refused), cancellationToken);
+            await _writer!.WriteValidRowsAsync(
+                connection,
+                records,
+                row => Refuse(row, refused, waiting),
+                () => ReportAsync(refused, waiting),
+                cancellationToken
+            );
             if (refused.Count > 0)
                 JdbcLogMessages.RecordsRefused(
                     _context!.Logger,
@@ -99,11 +154,14 @@ public sealed class JdbcSinkTask : SinkTask
         }
     }
 
-    private void Refuse(RejectedRecord row, List<RejectedRecord> refused)
+    private void Refuse(RejectedRecord row, List<RejectedRecord> refused, List<RejectedRecord> waiting)
     {
-        refused.Add(row);
-        if (_context!.Errants is not null && (_retriesLeft <= 0 || !WriteFailures.ViolatesForeignKey(row.Error)))
+        if (_context!.Errants is not null)
+        {
+            (_orphans!.MayWait(row) ? waiting : refused).Add(row);
             return;
+        }
+
         var reason = WriteFailures.Describe(row.Error);
         if (_config!.Mode != WriteMode.Insert && WriteFailures.ViolatesUniqueIndex(row.Error))
             reason = $"{reason.TrimEnd('.')}. {UniqueIndexAdvice}";
@@ -112,23 +170,42 @@ public sealed class JdbcSinkTask : SinkTask
             : new ConnectException($"The {RecordCheck.Place(row.Record)} cannot be written: {reason}", row.Error);
     }
 
-    private async Task ReportAsync(List<RejectedRecord> refused)
+    private async Task ReportAsync(List<RejectedRecord> refused, List<RejectedRecord> waiting)
     {
+        if (waiting.Exists(row => row.IsOvertaken))
+            throw new OvertakenRowException();
         foreach (var row in refused.OrderBy(row => row.Record.Offset))
+        {
             await _context!.Errants!.ReportAsync(row.Record, row.Error);
+            _context.Acknowledge(row.Record);
+        }
     }
 
-    private async Task<bool> IsAlreadyCommittedAsync(DbConnection connection, IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    // If the response to the last commit was lost, the database knows whether its records are stored.
+    private async Task<IReadOnlyList<SinkRecord>> WithoutCommittedAsync(
+        DbConnection connection,
+        IReadOnlyList<SinkRecord> records,
+        CancellationToken cancellationToken
+    )
     {
-        if (_uncertain is not { } commit || commit.Count != records.Count || !ReferenceEquals(commit.First, records[0]))
-            return false;
-        return await _dialect!.OutcomeAsync(connection, commit.Transaction, cancellationToken)
-            ?? throw new TimeoutException(
-                string.Create(CultureInfo.InvariantCulture, $"Transaction {commit.Transaction} is still in progress after its connection was lost")
-            );
+        if (_uncertain is var (transaction, written) && records.Any(written.Contains))
+        {
+            var isCommitted = await _dialect!.OutcomeAsync(connection, transaction, cancellationToken)
+                ?? throw new TimeoutException(
+                    string.Create(CultureInfo.InvariantCulture, $"Transaction {transaction} is still in progress after its connection was lost")
+                );
+            if (isCommitted)
+            {
+                AcknowledgeAll(records.Where(written.Contains));
+                records = [.. records.Where(record => !written.Contains(record))];
+            }
+        }
+
+        _uncertain = null;
+        return records;
     }
 
-    private async Task RetryOrFailAsync(Exception error)
+    private async Task RetryOrFailAsync(Exception error, bool isEarly)
     {
         if (_connection is not null)
             await _connection.DisposeAsync();
@@ -136,12 +213,14 @@ public sealed class JdbcSinkTask : SinkTask
         _writer!.ClearCache();
         // Without an explicit limit, only the wait for a parent row ends.
         var isLimited = _config!.Values.IsGiven("max.retries") || WriteFailures.ViolatesForeignKey(error);
-        if (isLimited && _retriesLeft-- <= 0)
+        if (isLimited && !isEarly && _retriesLeft-- <= 0)
             throw new ConnectException(
                 $"Writing to the database failed after {_config!.Values.GetInt("max.retries")} retries: {WriteFailures.Describe(error)}",
                 error
             );
-        _context!.RetryDelay = _config!.Values.GetMilliseconds("retry.backoff.ms");
         throw new RetriableException($"Writing to the database failed: {WriteFailures.Describe(error)}", error);
     }
+
+    /// <summary>Aborts a write in which a later change of a key was accepted while an earlier one waits: its retry would overwrite the later one.</summary>
+    private sealed class OvertakenRowException : Exception;
 }

@@ -8,7 +8,11 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>A record that the database rejected, with the error.</summary>
-internal sealed record RejectedRecord(SinkRecord Record, Exception Error);
+internal sealed record RejectedRecord(SinkRecord Record, Exception Error)
+{
+    /// <summary>Whether the database has accepted a later change of the same key.</summary>
+    public bool IsOvertaken { get; init; }
+}
 
 /// <summary>The response to a commit was lost, so its outcome is unknown.</summary>
 internal sealed class UncertainCommitException(long transaction, Exception cause)
@@ -129,13 +133,13 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         CancellationToken cancellationToken
     )
     {
-        HashSet<TableId> accepting = [];
+        var accepted = new AcceptedRows();
         var constraints = new ViolatedConstraints(transaction);
         for (var pass = 1; rows.Count > 0; pass++)
         {
             var failures = new Dictionary<SinkRecord, RejectedRecord>(ReferenceEqualityComparer.Instance);
             await WriteValidRowsAsync(transaction, rows, failure => failures[failure.Record] = failure, cancellationToken);
-            accepting.UnionWith(rows.Where(row => !failures.ContainsKey(row.Record)).Select(row => row.Plan.Table));
+            accepted.Add(rows.Where(row => !failures.ContainsKey(row.Record)));
             var isLastPass = failures.Count == rows.Count || pass == MaxForeignKeyPasses;
             List<Row> retried = [];
             foreach (var (index, row) in rows.Index())
@@ -143,20 +147,22 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
                 if (!failures.TryGetValue(row.Record, out var failure))
                     continue;
                 var constrained = row.Plan.Write!.Mode == WriteMode.Delete ? [] : await constraints.ColumnsOfAsync(failure.Error, cancellationToken);
-                if (
-                    _blame.FindTableFault(row, failure.Error, accepting.Contains(row.Plan.Table), constrained, config.Values.GetBoolean("auto.evolve")) is
-                    { } fault
-                )
+                var isOutlier = accepted.IsOutlier(row, await constraints.PartitionKeyOfAsync(failure.Error, cancellationToken));
+                var widens = config.Values.GetBoolean("auto.evolve");
+                if (!isOutlier && _blame.FindTableFault(row, failure.Error, accepted.Contains(row.Plan.Table), constrained, widens) is { } fault)
                     throw new MissingTargetException(
                         $"Table {row.Plan.Table} rejects the {RecordCheck.Place(row.Record)}: {WriteFailures.Describe(failure.Error).TrimEnd('.')}. {fault}"
-                    );
+                    )
+                    {
+                        IsUndecided = true,
+                    };
                 var isRetried = !isLastPass && WriteFailures.ViolatesForeignKey(failure.Error);
                 // A retry must not overwrite a later change of its key.
                 var later = isRetried ? rows.FindIndex(index + 1, other => !failures.ContainsKey(other.Record) && HasSameKey(row, other)) : -1;
                 if (isRetried && later < 0)
                     retried.Add(row);
                 else if (!isRetried || (rows[later].Plan != row.Plan && rows[later].Plan.Write!.Mode != WriteMode.Delete))
-                    refuse(failure);
+                    refuse(failure with { IsOvertaken = later >= 0 });
             }
             rows = retried;
         }

@@ -38,9 +38,7 @@ internal sealed class RowBlame
         if (violatesDefault && error is PostgresException { SqlState: PostgresErrorCodes.UniqueViolation })
             return $"The records do not set {string.Join(", ", constrained)}, so the default repeats a value. Advance its sequence with setval";
         if (violatesDefault || IsRaisedIndirectly(error, row.Plan.Table) || OverflowsElsewhere(row, error))
-            return hasAcceptedOthers
-                ? null
-                : "It has accepted no row of the batch. If only this row is invalid, restart the task after more records have arrived";
+            return hasAcceptedOthers ? null : "It has accepted no row of the batch. The row counts as a bad record once the table accepts a later one";
 
         // Without a constraint, the table has no partition for the row. No partition could take a null in a required column.
         if (error is PostgresException { SqlState: PostgresErrorCodes.CheckViolation, ConstraintName: null })
