@@ -80,7 +80,10 @@ internal sealed class S3Connection : IDisposable
             if (cause is AmazonServiceException { StatusCode: > 0 })
                 _hasResponded = true;
             if (_remedies.Find(cause) is { } remedy)
-                throw new StoreSetupException($"{error.Message.TrimEnd('.')}. {remedy}", cause);
+            {
+                var isArchived = cause is AmazonServiceException { ErrorCode: "InvalidObjectState" };
+                throw new StoreSetupException($"{error.Message.TrimEnd('.')}. {remedy}", cause) { IsArchivedObject = isArchived };
+            }
             throw;
         }
     }

@@ -12,4 +12,8 @@ internal interface IRangedStore : IFileStore
 }
 
 /// <summary>A failure that no retry can resolve, such as a wrong bucket or credential. The message includes the remedy.</summary>
-internal sealed class StoreSetupException(string message, Exception innerException) : IOException(message, innerException);
+internal sealed class StoreSetupException(string message, Exception innerException) : IOException(message, innerException)
+{
+    /// <summary>Whether the object exists, but cannot be read until it is restored from an archive storage class.</summary>
+    public bool IsArchivedObject { get; init; }
+}

@@ -55,7 +55,7 @@ internal sealed class RemoteStore : IRemoteStore
         }
         catch (StoreSetupException error)
         {
-            throw new RemoteStoreSetupException(error.Message, error.InnerException);
+            throw new RemoteStoreSetupException(error.Message, error.InnerException) { IsArchivedObject = error.IsArchivedObject };
         }
     }
 }

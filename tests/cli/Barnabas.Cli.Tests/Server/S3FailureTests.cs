@@ -71,7 +71,11 @@ public sealed class S3FailureTests
         Func<Task>[] operations = [() => store.DeleteAsync("a", Token), () => store.ReadAsync("a", 0, new byte[1], Token), () => store.SizeAsync("a", Token)];
 
         foreach (var operation in operations)
-            Assert.Contains(remedy, (await Assert.ThrowsAsync<RemoteStoreSetupException>(operation)).Message, StringComparison.Ordinal);
+        {
+            var error = await Assert.ThrowsAsync<RemoteStoreSetupException>(operation);
+            Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+            Assert.Equal(code == "InvalidObjectState", error.IsArchivedObject);
+        }
     }
 
     [Fact]
