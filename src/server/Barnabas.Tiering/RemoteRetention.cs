@@ -49,30 +49,31 @@ internal static class RemoteRetention
         var (start, localStart) = (log.LogStartOffset, log.LocalLogStartOffset);
         if (start == localStart)
             return start;
+        var deletedEnd = remote.DeletedUntil(Lineage.Of(log));
         // A segment has no epochs for the records that were deleted before its upload.
         var firstStored = remote
             .Readable(start, localStart)
             .Select(static segment => Math.Max(segment.StartOffset, segment.Epochs[0].StartOffset))
             .Append(localStart)
             .Min();
-        var knownStart = Math.Max(log.Epochs is [var epoch, ..] ? epoch.StartOffset : localStart, remote.DeletedEndOffset);
+        var knownStart = Math.Max(log.Epochs is [var epoch, ..] ? epoch.StartOffset : localStart, deletedEnd);
         start = Math.Max(start, Math.Min(firstStored, knownStart));
         var next = start;
         foreach (var range in remote.Ranges(start, localStart, Lineage.Of(log)))
         {
-            if (next >= remote.DeletedEndOffset)
+            if (next >= deletedEnd)
                 break;
             if (range.StartOffset > next)
-                start = Math.Min(range.StartOffset, remote.DeletedEndOffset);
+                start = Math.Min(range.StartOffset, deletedEnd);
             next = range.EndOffset;
         }
-        return Math.Min(localStart, remote.DeletedEndOffset) is var deleted && next < deleted ? deleted : start;
+        return Math.Min(localStart, deletedEnd) is var deleted && next < deleted ? deleted : start;
     }
 
     /// <summary>Returns the first gap in the remote part of a log that no recorded deletion explains, or null.</summary>
     public static OffsetGap? FindUnexplainedGap(RemotePartition remote, LocalLogState log)
     {
-        var next = Math.Max(log.LogStartOffset, remote.DeletedEndOffset);
+        var next = Math.Max(log.LogStartOffset, remote.DeletedUntil(Lineage.Of(log)));
         foreach (var range in remote.Ranges(next, log.LocalLogStartOffset, Lineage.Of(log)))
         {
             if (range.StartOffset > next)
@@ -110,7 +111,7 @@ internal static class RemoteRetention
     /// <list type="bullet">
     /// <item>Segments with records of a later leader epoch are kept.</item>
     /// <item>An unfinished copy may finish before its deletion is recorded, so it is deleted only once other segments have all of its offsets.</item>
-    /// <item>A segment of another lineage is kept until it is below the log start offset, because another unclean election can make it valid again.</item>
+    /// <item>The log start offset is no reason to delete records of another lineage. Only <see cref="ExpiredAbandoned"/> and disabling delete them.</item>
     /// </list>
     /// </summary>
     public static List<RemoteSegment> Deletable(
@@ -121,18 +122,46 @@ internal static class RemoteRetention
         Func<RemoteSegment, bool>? isDamaged = null
     )
     {
-        var end = config is { Tiering: null, DeletesRemoteLogOnDisable: true } ? long.MaxValue : log.LogStartOffset;
+        var deletesAll = config is { Tiering: null, DeletesRemoteLogOnDisable: true };
+        var (end, lineage) = (deletesAll ? long.MaxValue : log.LogStartOffset, remote.Extend(Lineage.Of(log)));
         var unfinished = remote
             .Unreadable()
             .FindAll(segment => segment.State == RemoteSegmentState.DeleteStarted || IsObsolete(segment) || IsRedundant(segment));
         return [.. remote.Readable(to: end).Where(IsObsolete), .. unfinished];
 
-        bool IsObsolete(RemoteSegment segment) => segment.LastEpoch <= leaderEpoch && segment.NextOffset <= end;
+        bool IsObsolete(RemoteSegment segment) => segment.LastEpoch <= leaderEpoch && segment.NextOffset <= end && (deletesAll || IsIn(lineage, segment));
 
         // Reads the state again: if the copy has finished meanwhile, the segment may be its own cover.
         bool IsRedundant(RemoteSegment segment) =>
             segment.LastEpoch <= leaderEpoch
+            && IsIn(lineage, segment)
             && remote.CoveredUntil(Math.Max(segment.StartOffset, log.LogStartOffset), Lineage.Of(log), isDamaged, segment.NextOffset) >= segment.NextOffset
             && segment.State == RemoteSegmentState.CopyStarted;
     }
+
+    /// <summary>
+    /// Returns the segments with records that an earlier leader has abandoned, for example after an unclean election, and with none that the log still needs.
+    /// They may be the only copy. The result is ordered by offset.
+    /// </summary>
+    public static IEnumerable<RemoteSegment> Abandoned(RemotePartition remote, LocalLogState log, int leaderEpoch)
+    {
+        var lineage = remote.Extend(Lineage.Of(log));
+        return remote
+            .Readable()
+            .Concat(remote.Unreadable().Where(static segment => segment.State == RemoteSegmentState.CopyStarted))
+            .Where(segment => segment.LastEpoch < leaderEpoch && !IsIn(lineage, segment) && !IsNeeded(segment))
+            .OrderBy(static segment => segment.StartOffset);
+
+        bool IsNeeded(RemoteSegment segment) => Math.Max(FirstOffsetOf(segment), log.LogStartOffset) is var from && lineage.AgreesUntil(segment, from) > from;
+    }
+
+    /// <summary>Selects the abandoned segments that exceed <c>retention.ms</c>. The order of deletion leaves no gap in their history.</summary>
+    public static IEnumerable<RemoteSegment> ExpiredAbandoned(RemotePartition remote, LocalLogState log, LogConfig config, int leaderEpoch, long nowMs) =>
+        config is { Tiering: not null, Delete: true, RetentionMs: >= 0 }
+            ? Abandoned(remote, log, leaderEpoch).TakeWhile(segment => nowMs - segment.MaxTimestamp > config.RetentionMs)
+            : [];
+
+    private static bool IsIn(Lineage lineage, RemoteSegment segment) => lineage.AgreesUntil(segment, FirstOffsetOf(segment)) >= segment.NextOffset;
+
+    private static long FirstOffsetOf(RemoteSegment segment) => Math.Max(segment.StartOffset, segment.Epochs[0].StartOffset);
 }

@@ -75,6 +75,28 @@ public sealed class RemoteRetentionTests
         Assert.Equal([old], RemoteRetention.Deletable(_remote, Log(start: 250, [250, 500]), Unlimited, leaderEpoch: 2));
     }
 
+    [Fact]
+    public void An_abandoned_history_expires_by_time_but_not_by_the_offsets_of_the_new_one()
+    {
+        RemoteSegment[] abandoned = [Add(0, 100), Add(100, 200, isFinished: false), Add(200, 600)];
+        var own = Add(0, 150, epochs: [new(2, 0)]);
+        Add(150, 300, epochs: [new(2, 150)]);
+        var log = Log(start: 250, [300, 400]) with { Epochs = [new(2, 250)] };
+
+        Assert.Equal([own], RemoteRetention.Deletable(_remote, log, Unlimited, leaderEpoch: 2));
+        Assert.Empty(RemoteRetention.ExpiredAbandoned(_remote, log, Unlimited, leaderEpoch: 2, nowMs: 9000));
+        Assert.Equal(abandoned[..2], RemoteRetention.ExpiredAbandoned(_remote, log, Unlimited with { RetentionMs = 1000 }, leaderEpoch: 2, nowMs: 1350));
+    }
+
+    [Fact]
+    public void The_deletion_of_an_abandoned_segment_explains_no_gap_in_the_log()
+    {
+        _remote.Update(Add(0, 500).Id, RemoteSegmentState.DeleteStarted, null);
+        var log = Log(start: 0, [300, 400]) with { Epochs = [new(2, 0)] };
+
+        Assert.Equal((0, new OffsetGap(0, 300)), (RemoteRetention.SkipDeleted(_remote, log), RemoteRetention.FindUnexplainedGap(_remote, log)));
+    }
+
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 200)]

@@ -26,6 +26,9 @@ internal enum UploadState
 
     /// <summary>A follower cannot find the objects that its leader has uploaded, so it keeps its local segments.</summary>
     ObjectsNotFound = 6,
+
+    /// <summary>The leader rejects all requests, because its log may end before the uploaded records and the store has not shown where they end.</summary>
+    AwaitingRemoteEnd = 7,
 }
 
 /// <summary>
@@ -59,7 +62,7 @@ internal sealed record TierStatus(
     public OffsetLoss? Loss { get; init; }
 
     /// <summary>Whether the lag and the remote size are known.</summary>
-    public bool HasSizes => State is not (UploadState.Loading or UploadState.NoRemoteStorage or UploadState.ObjectsNotFound);
+    public bool HasSizes => State is not (UploadState.Loading or UploadState.NoRemoteStorage or UploadState.ObjectsNotFound or UploadState.AwaitingRemoteEnd);
 
     /// <returns>Null if the fields are missing or invalid.</returns>
     public static TierStatus? Read(List<RawTaggedField>? tags)

@@ -9,6 +9,9 @@ internal static class TieringChecks
     // Long enough for the creation of the metadata topic, a leader change or a restart of the store.
     private const long MaxBlockedMs = 60_000;
 
+    // A leader that only waits for the remote log metadata resumes earlier.
+    private const long MaxComparisonMs = 15_000;
+
     // Long enough for a large segment on a slow network, and for loading the metadata of a large cluster.
     private const long MaxStalledMs = 15 * 60_000;
 
@@ -46,6 +49,13 @@ internal static class TieringChecks
             $"Wait if a broker has just started. Otherwise, restore the leaders of {TierReader.MetadataTopic}, and check that the brokers may read it."
         );
         yield return FindLoss(tiered);
+        yield return Finding.ForPartitions(
+            Severity.Critical,
+            "remote-end-unknown",
+            "Tiered partitions that reject requests, because their log may end before their uploaded records",
+            tiered.Where(partition => partition.Tiers is { State: UploadState.AwaitingRemoteEnd, StalledMs: >= MaxComparisonMs }),
+            "Make the remote storage readable. The log of a partition's leader has the error, and the remedy if the objects are lost."
+        );
         var unshared = (
             from partition in tiered
             from broker in cluster.Brokers.Values

@@ -16,10 +16,20 @@ internal sealed class ReplicationServices
         var origins = new LogOriginStore(nodeId, logs, core.Environment.Disk, Path.GetFullPath(core.Config.MetadataLogDir), logger);
         Assignments = new AssignmentsManager(nodeId, epoch, logs, origins, core.Controller, metadata, time, logger);
         Replicas = new ReplicaManager(context, logs, Assignments, metadata, config, logger);
+        var epochRaiser = new LeaderEpochRaiser(nodeId, epoch, core.Controller, time, logger);
+        Replicas.RoleChanged += epochRaiser.Update;
+        shutdown.Add(epochRaiser.DisposeAsync);
         if (remoteStorage is not null)
         {
             Replicas.Tiering = new(core, remoteStorage, Replicas, brokers);
             shutdown.Add(Replicas.Tiering.DisposeAsync);
+            var restorer = new LeaderRestorer(Replicas.Tiering.Context, Replicas.Tiering.Restorer.Segments, logs, epochRaiser);
+            var endChecks = new RemoteEndChecks(Replicas.Tiering.Context, restorer, logs, core.Environment.Disk, Replicas.OnResumed);
+            Replicas.Tiering.Context.Segments.Loaded += endChecks.WakeAll;
+            Replicas.ReplicaCreated += endChecks.OnCreated;
+            Replicas.RoleChanged += endChecks.Update;
+            Replicas.ReplicaStopped += endChecks.Update;
+            shutdown.Add(endChecks.DisposeAsync);
         }
 
         var quota = new ReplicationQuota(ThrottleSides.Follower, config, time);

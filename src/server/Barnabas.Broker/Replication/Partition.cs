@@ -35,6 +35,8 @@ internal sealed partial class Partition
     private volatile int _fencedBefore;
     private volatile Task _followerFlush = Task.CompletedTask;
     private volatile bool _isRemoved;
+    private volatile LogDoubt _doubt;
+    private volatile int _awaitedEpoch;
 
     // The end of the last append that was acknowledged without waiting for the followers.
     private long _leaderOnlyEndOffset;
@@ -56,6 +58,7 @@ internal sealed partial class Partition
         _log = log;
         _registration = registration;
         _context = context;
+        _doubt = LogDoubts.OfOpened(log, registration);
         ReserveLease = new(context);
         TopicTraffic = context.Traffic.ForTopic(topicId);
         log.OnBoundsChanged = ResumeIdleFetches;
@@ -117,6 +120,8 @@ internal sealed partial class Partition
     public long FollowerLag => Math.Max(0, Volatile.Read(ref _leaderHighWatermark) - _log.LogEndOffset);
 
     public int LeaderEpoch => _registration.LeaderEpoch;
+
+    public bool IsRemoved => _isRemoved;
 
     public bool IsLeader => !_isRemoved && _registration.Leader == _context.LocalId;
 
@@ -180,7 +185,8 @@ internal sealed partial class Partition
     {
         TopicTraffic.CountAppend();
         var registration = _registration;
-        if (_isRemoved || _isResigning || registration.Leader != _context.LocalId || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
+        var isServing = !_isRemoved && !_isResigning && registration.Leader == _context.LocalId && !AwaitsRemoteEnd && _awaitedEpoch == 0;
+        if (!isServing || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
             throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Leader not local for partition {TopicPartition} on broker {_context.LocalId}");
         // min.insync.replicas is capped at the replication factor.
         var required = registration.EffectiveMinIsr(minInSyncReplicas);
@@ -333,8 +339,9 @@ internal sealed partial class Partition
                 return;
             var isNewEpoch = isNew || registration.LeaderEpoch != known.LeaderEpoch;
             var leads = registration.Leader == _context.LocalId;
+            _doubt = _doubt.After(known, registration, _context.LocalId);
             if (isNewEpoch)
-                BeginEpoch(registration.LeaderEpoch, leads);
+                BeginEpoch(registration.LeaderEpoch, leads, isFirstUse: !isNew);
             FailurePoint.Reach("replica.role.change");
             // The partition may have had no leader in between. An only replica then has no predecessor whose responses could still be in flight.
             if (leads && known.Leader != _context.LocalId && (known.HasLeader || registration.Replicas.Length > 1))
@@ -351,7 +358,7 @@ internal sealed partial class Partition
         }
     }
 
-    private void BeginEpoch(int leaderEpoch, bool leads)
+    private void BeginEpoch(int leaderEpoch, bool leads, bool isFirstUse)
     {
         (_fencedBefore, _isResigning) = (leaderEpoch, false);
         if (!leads)
@@ -367,7 +374,10 @@ internal sealed partial class Partition
                 continue;
             // Nothing can be appended between the epochs.
             var end = log.LogEndOffset;
-            log.AssignEpochStartOffset(leaderEpoch, end);
+            // After a restore of the metadata, the epoch would replace the later ones, which identify the log's records.
+            _awaitedEpoch = isFirstUse && log.LatestEpoch is { } latest && latest >= leaderEpoch ? latest + 1 : 0;
+            if (_awaitedEpoch == 0)
+                log.AssignEpochStartOffset(leaderEpoch, end);
             Volatile.Write(ref _epochStartOffset, end);
             Volatile.Write(ref _ownEndOffset, end);
         } while (!ReferenceEquals(log, _log));

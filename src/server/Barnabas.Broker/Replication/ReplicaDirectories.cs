@@ -158,7 +158,8 @@ internal sealed class ReplicaDirectories(
             ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition);
             return Ineligibility.DirectoryMissing;
         }
-        if (assigned != actual.Id && !DirectoryId.IsReserved(assigned))
+        // A tiered partition continues after its remote segments, which is logged then.
+        if (assigned != actual.Id && !DirectoryId.IsReserved(assigned) && partition.Log.Config.Tiering is null)
             ReplicaDirectoriesLogMessages.OnlyReplicaEmpty(logger, partition.TopicPartition, assigned, actual.Path);
         return Ineligibility.None;
     }

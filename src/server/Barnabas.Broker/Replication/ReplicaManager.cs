@@ -79,7 +79,7 @@ internal sealed partial class ReplicaManager(
     /// <summary>Raised under the lock, on the publisher's thread, for each newly loaded or created replica.</summary>
     public event Action<Partition>? ReplicaCreated;
 
-    /// <summary>Raised under the lock, on the publisher's thread, for each replica that is new or whose leader or epoch may have changed.</summary>
+    /// <summary>Raised under the lock for each replica that is new, whose leader or epoch may have changed, or that has resumed serving.</summary>
     public event Action<Partition>? RoleChanged;
 
     /// <summary>Raised under the lock, on any thread, for each replica that is deleted or taken offline.</summary>
@@ -113,7 +113,7 @@ internal sealed partial class ReplicaManager(
         var current = partition.Registration;
         if (requestedEpoch >= 0 && requestedEpoch != current.LeaderEpoch)
             return requestedEpoch < current.LeaderEpoch ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch;
-        if (mustLead && current.Leader != context.LocalId)
+        if ((mustLead && current.Leader != context.LocalId) || partition.AwaitsRemoteEnd)
             return ErrorCode.NotLeaderOrFollower;
         return partition.Log.LogDirectory.IsOffline ? ErrorCode.KafkaStorageError : ErrorCode.None;
     }
@@ -177,6 +177,16 @@ internal sealed partial class ReplicaManager(
             _offline[partition] = offline with { Cause = OfflineCause.StorageError };
             if (image.Topics.Find(partition.Topic) is { } topic && topic.Partition(partition.Partition) is { } registration)
                 Apply(image, partition, topic.Id, registration, SettingsOf(topic.Name, image));
+        }
+    }
+
+    /// <summary>Called when a leader no longer waits for the comparison of its log with remote storage.</summary>
+    public void OnResumed(Partition partition)
+    {
+        lock (_lock)
+        {
+            if (ReferenceEquals(Find(partition.TopicPartition), partition))
+                RoleChanged?.Invoke(partition);
         }
     }
 

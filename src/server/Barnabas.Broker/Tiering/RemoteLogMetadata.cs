@@ -79,16 +79,42 @@ internal sealed class RemoteLogMetadata(MetadataCache metadata, MetadataLeaders 
     {
         if (ReplayOf(partition) is not { } replay || Topic?.Partition(replay.Id.Partition) is not { Leader: >= 0 and var leader })
             throw MetadataLeaders.Failure(ErrorCode.LeaderNotAvailable);
-        var reached = replay.WaitFor(await leaders.AppendAsync(leader, replay.Id, BuildBatch(values), cancellation) + values.Count);
+        var end = await leaders.AppendAsync(leader, replay.Id, BuildBatch(values), cancellation) + values.Count;
+        await AwaitReplayAsync(replay, end, ReplayTimeout, cancellation);
+    }
+
+    private async Task AwaitReplayAsync(MetadataReplay replay, long endOffset, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var reached = replay.WaitFor(endOffset);
         _wake.Set();
         await using var timer = time.CreateTimer(
             static state => ((TaskCompletionSource)state!).TrySetException(MetadataLeaders.Failure(ErrorCode.RequestTimedOut)),
             reached,
-            ReplayTimeout,
+            timeout,
             Timeout.InfiniteTimeSpan
         );
         await using (cancellation.UnsafeRegister(static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), reached))
             await reached.Task;
+    }
+
+    /// <summary>Applies a partition's committed records now. Returns false if its metadata is loading, unavailable or slow to arrive.</summary>
+    public async Task<bool> TryCatchUpAsync(TopicIdPartition partition, CancellationToken cancellation)
+    {
+        if (ReplayOf(partition) is not { IsLoaded: true } replay || Topic?.Partition(replay.Id.Partition) is not { Leader: >= 0 and var leader })
+            return !HasTopic;
+        try
+        {
+            var ends = await leaders.ListOffsetsAsync(leader, [replay], UnifiedLog.LatestTimestamp, cancellation);
+            if (!ends.TryGetValue(replay.Id.Partition, out var end))
+                return false;
+            await AwaitReplayAsync(replay, end, PollInterval, cancellation);
+            return true;
+        }
+        catch (KafkaException)
+        {
+            // The poll of that leader logs a lasting failure.
+            return false;
+        }
     }
 
     private byte[] BuildBatch(IReadOnlyCollection<byte[]> values)

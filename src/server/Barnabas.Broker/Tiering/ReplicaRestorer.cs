@@ -20,6 +20,8 @@ internal sealed class ReplicaRestorer(TieringContext context, SegmentReader segm
     private const int CopyBytes = 4 * 1024 * 1024;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
+    public SegmentReader Segments => segments;
+
     /// <param name="target">The fetch that failed.</param>
     /// <param name="leader">The leader.</param>
     /// <param name="logStartOffset">The leader's log start offset.</param>

@@ -89,7 +89,7 @@ internal sealed class TieredReplica
     /// <summary>May block on the disk. Returns null while the remote log metadata is loading.</summary>
     private ReplicaView? Describe(UnifiedLog log)
     {
-        var (leaderEpoch, wasLeader) = (_partition.LeaderEpoch, _partition.IsLeader);
+        var (leaderEpoch, wasLeader) = (_partition.LeaderEpoch, _partition.IsLeader && !_partition.AwaitsRemoteEnd);
         var state = log.LocalTier.Describe();
         if (_context.Segments.Find(_partition.Id) is not { } remote)
             return null;

@@ -55,6 +55,8 @@ internal sealed class UploadMonitor(
 
     private TierStatus Measure(UnifiedLog log)
     {
+        if (partition.AwaitsRemoteEnd)
+            return new(UploadState.AwaitingRemoteEnd);
         if (context.Segments.Find(partition.Id) is not { } remote)
             return new(UploadState.Loading);
         var lost = planner.FindLoss(remote, log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log));

@@ -69,9 +69,9 @@ internal sealed partial class ReplicationControlManager
                         ? data.NewIsr.ConvertAll(id => new AlterPartitionRequest.BrokerState { BrokerId = id, BrokerEpoch = -1 })
                         : data.NewIsrWithEpochs;
                 result.Partitions.Add(
-                    LogReport.Read(request.BrokerId, request.BrokerEpoch, data) is { } report
-                        ? ReportLogs(topic, data.PartitionIndex, report, records)
-                        : AlterPartition(request.BrokerId, topic, data, newIsr, records)
+                    LogReport.Read(request.BrokerId, request.BrokerEpoch, data) is { } report ? ReportLogs(topic, data.PartitionIndex, report, records)
+                    : LeaderEpochRaise.Read(data) is { } raise ? raise.Apply(state, request.BrokerId, topic, data, records)
+                    : AlterPartition(request.BrokerId, topic, data, newIsr, records)
                 );
             }
         }

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Storage.Epochs;
 
 namespace Barnabas.Tiering.Metadata;
 
@@ -14,9 +15,13 @@ internal sealed class RemotePartition(TopicIdPartition id)
     // The segments whose copy has finished, by start offset, and all others.
     private readonly List<RemoteSegment> _readable = [];
     private readonly List<RemoteSegment> _unreadable = [];
+
+    // Of all segments that have ever been recorded, and of those that were readable and have been deleted.
+    private readonly EpochRanges _recordedEpochs = new();
+    private readonly EpochRanges _deletedEpochs = new();
     private long _largestSpan;
     private long _readableBytes;
-    private long _deletedEndOffset;
+    private long? _deletedEndOffset;
 
     public TopicIdPartition Id => id;
 
@@ -30,16 +35,50 @@ internal sealed class RemotePartition(TopicIdPartition id)
         }
     }
 
-    /// <summary>The highest offset after a segment that was readable and has been deleted.</summary>
-    public long DeletedEndOffset => Volatile.Read(ref _deletedEndOffset);
+    /// <summary>The result of <see cref="DeletedUntil"/> for the lineage of the latest upload.</summary>
+    public long DeletedEndOffset
+    {
+        get
+        {
+            lock (_lock)
+                return _deletedEndOffset ??= _deletedEpochs.EndIn(_recordedEpochs.FindLatestLineage());
+        }
+    }
+
+    /// <summary>The end of the deleted segment with the latest leader epoch.</summary>
+    public OffsetAndEpoch LastDeleted
+    {
+        get
+        {
+            lock (_lock)
+                return _deletedEpochs.Last;
+        }
+    }
+
+    /// <summary>Returns the offset after the last record of a lineage that was readable and has been deleted, or 0.</summary>
+    public long DeletedUntil(Lineage lineage)
+    {
+        lock (_lock)
+            return _deletedEpochs.EndIn(lineage);
+    }
+
+    /// <summary>Adds the epochs below the log start offset to a lineage, so that it also identifies its segments there.</summary>
+    public Lineage Extend(Lineage lineage)
+    {
+        lock (_lock)
+            return _recordedEpochs.Extend(lineage, _unreadable.Concat(_readable.Take(1)).Min(static segment => (long?)segment.StartOffset) ?? long.MaxValue);
+    }
 
     /// <summary>Adds a segment whose copy has started. A duplicate record changes nothing.</summary>
     public void Add(RemoteSegment segment)
     {
         lock (_lock)
         {
-            if (_byId.TryAdd(segment.Id, segment))
-                _unreadable.Add(segment);
+            if (!_byId.TryAdd(segment.Id, segment))
+                return;
+            _unreadable.Add(segment);
+            _recordedEpochs.Add(segment);
+            _deletedEndOffset = null;
         }
     }
 
@@ -62,7 +101,8 @@ internal sealed class RemotePartition(TopicIdPartition id)
                     _readable.RemoveAt(_readable.LastIndexOf(segment, CountUpTo(segment.StartOffset) - 1));
                     _unreadable.Add(segment);
                     _readableBytes -= segment.Size;
-                    Volatile.Write(ref _deletedEndOffset, Math.Max(_deletedEndOffset, segment.NextOffset));
+                    _deletedEpochs.Add(segment);
+                    _deletedEndOffset = null;
                     break;
                 case (RemoteSegmentState.DeleteStarted, RemoteSegmentState.DeleteFinished):
                     _unreadable.Remove(segment);

@@ -113,11 +113,14 @@ internal sealed class TierPlanner
     }
 
     /// <summary>A former leader may not know that tiered storage has been enabled again, and would delete its successor's uploads.</summary>
-    public TierAction.DeleteSegments? PlanDeletion(ReplicaView view) =>
-        view is { IsLeader: true, AreDeletionsPaused: false }
-        && RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged) is { Count: > 0 } segments
-            ? new(segments, RequiresDisabledTopic: !view.IsTiered)
-            : null;
+    public TierAction.DeleteSegments? PlanDeletion(ReplicaView view)
+    {
+        if (view is not { IsLeader: true, AreDeletionsPaused: false })
+            return null;
+        var segments = RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged);
+        segments.AddRange(RemoteRetention.ExpiredAbandoned(view.Remote, view.Log, view.Config, view.LeaderEpoch, view.NowMs));
+        return segments.Count > 0 ? new(segments, RequiresDisabledTopic: !view.IsTiered) : null;
+    }
 
     /// <summary>Reports the result of a verification, which is also the last step of an upload. A failure of the store is not a result.</summary>
     /// <param name="segment">The segment.</param>

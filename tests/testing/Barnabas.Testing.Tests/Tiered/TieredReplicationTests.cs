@@ -1,3 +1,4 @@
+using Barnabas.Broker.Replication;
 using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Tiering.Metadata;
@@ -116,14 +117,20 @@ public sealed class TieredReplicationTests
         scenario.Append(2);
         scenario.Await(() => scenario.Log(1).LocalLogStartOffset == 4);
         scenario.Stop(scenario.Cluster.Nodes[0]);
+        scenario.Store.IsHung = true;
         scenario.Start(scenario.Cluster.Nodes[1]);
+        scenario.Await(() => scenario.Replica(2, Topic) is { IsLeader: true, Doubt: LogDoubt.Behind });
+        // Apache Kafka and version 0.2.0 do not continue after the remote segment.
+        scenario.Replica(2, Topic)!.LowerDoubt(scenario.Registration(Topic).LeaderEpoch, LogDoubt.Behind, LogDoubt.None);
+        scenario.Advance(1);
+        scenario.Store.Heal();
         scenario.ConfigureTopic(Topic, "local.retention.ms=1");
         scenario.Await(() => scenario.Replica(2, Topic) is { IsLeader: true, Log.LocalLogStartOffset: 3 });
 
-        scenario.Reassign(Topic, 3);
+        scenario.Reassign(Topic, 2, 3);
 
-        scenario.AwaitReplicas(3);
-        Assert.Equal(Range(0, 3), scenario.Consume());
+        scenario.AwaitReplicas(2, 3);
+        Assert.Equal((0, 3, 1), (scenario.Log(3).LogStartOffset, scenario.Log(3).LogEndOffset, scenario.Log(3).RecordsAppended));
     }
 
     [Fact]

@@ -1,0 +1,133 @@
+using Barnabas.Broker.Replication;
+using Barnabas.Protocol.Records;
+using Barnabas.Storage;
+using Barnabas.Storage.Segments;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering;
+using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Reading;
+using Barnabas.Tiering.Stores;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>The position at which a leader's log restarts.</summary>
+/// <param name="LastEpoch">The leader epoch of the last uploaded record.</param>
+/// <param name="EndOffset">The offset after that record.</param>
+/// <param name="Prefix">The state of the remote records, or null if all have been deleted.</param>
+internal sealed record LogRestart(int LastEpoch, long EndOffset, RemotePrefix? Prefix);
+
+/// <summary>
+/// Continues a leader's log after its last remote segment, with that segment's leader epochs and producer state. Followers then restore the same state. The
+/// methods throw the exceptions of <see cref="TieringContext.IsExpected"/>, and can be repeated. Stateless.
+/// </summary>
+internal sealed class LeaderRestorer(TieringContext context, SegmentReader segments, LogManager logs, LeaderEpochRaiser epochs)
+{
+    /// <returns>Null if the log stays as it is.</returns>
+    public async Task<LogRestart?> PlanAsync(Partition partition, LogContinuation continuation, StoreSurvey? survey)
+    {
+        var later = continuation.FindLaterSegments();
+        if (later.Count == 0)
+            return continuation.DeletedEndOffset is { } end ? new(continuation.Remote.LastDeleted.Epoch, end, null) : null;
+        // An unmounted directory looks like this.
+        if (survey is not { Ids.Count: > 0 })
+            throw new IOException($"the store lacks the segment {later[0]} and all others. Mount or correct its location, or copy the objects to it");
+        foreach (var segment in later)
+        {
+            try
+            {
+                var history = await segments.ReadPrefixAsync(segment, continuation.Log.LogStartOffset);
+                if (await FindConflictAsync(partition, continuation, survey, segment, history) is { } conflict)
+                {
+                    RemoteEndLogMessages.NotContinued(context.Logger, segment, conflict);
+                    return null;
+                }
+                var start = continuation.FindStartOffset(segment, history, other => survey.Ids.Contains(other.Id));
+                return new(segment.LastEpoch, segment.NextOffset, history with { LogStartOffset = start });
+            }
+            catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+            {
+                segments.Discard(segment);
+                RemoteEndLogMessages.NotContinued(context.Logger, segment, error.Message.TrimEnd('.'));
+            }
+        }
+        return null;
+    }
+
+    /// <returns>False if the leader has first raised its epoch, and has to plan again in the new one.</returns>
+    public async Task<bool> TryRestartAsync(Partition partition, int leaderEpoch, LocalLogState before, LogRestart restart, CancellationToken cancellation)
+    {
+        if (restart.LastEpoch >= leaderEpoch && await epochs.TryRaiseAsync(partition, leaderEpoch, restart.LastEpoch + 1, cancellation))
+            return false;
+        if (restart.LastEpoch > leaderEpoch)
+            return true;
+        await context.Workers.RunAsync(() => partition.RewriteAsLeader(leaderEpoch, before.LogEndOffset, Restart));
+        var log = partition.Log;
+        RemoteEndLogMessages.Continued(context.Logger, partition.TopicPartition, before.LogEndOffset, log.LogStartOffset, restart.EndOffset);
+        await logs.CheckpointLogStartOffsetsAsync([log]);
+        return true;
+
+        void Restart(UnifiedLog current)
+        {
+            if (restart.Prefix is { } prefix)
+                current.RestartAfter(prefix);
+            else
+                current.TruncateFullyAndStartAt(restart.EndOffset);
+        }
+    }
+
+    /// <summary>
+    /// Aborts the open transactions that start in an uploaded segment. A segment is uploaded only after its transactions have ended, so their markers were
+    /// lost, and no coordinator will write them again. Their outcome is unknown, and their later records may be missing.
+    /// </summary>
+    public async Task AbortLostTransactionsAsync(Partition partition, int leaderEpoch, RemotePartition remote)
+    {
+        var log = partition.Log;
+        var uploadedEnd = remote.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log), isDamaged: null);
+        if (uploadedEnd <= log.LogStartOffset)
+            return;
+        foreach (var producer in await context.Workers.RunAsync(log.ActiveProducers))
+        {
+            if (producer.CurrentTransactionStartOffset is var offset && (offset < 0 || offset >= uploadedEnd))
+                continue;
+            var marker = new EndTransactionMarker(false, Math.Max(0, producer.CoordinatorEpoch));
+            var batch = marker.BuildBatch(0, context.NowMs, -1, producer.ProducerId, producer.ProducerEpoch);
+            await partition.AppendLostMarkerAsync(batch, leaderEpoch, context.Workers);
+            RemoteEndLogMessages.TransactionAborted(context.Logger, producer.ProducerId, offset, partition.TopicPartition);
+        }
+    }
+
+    /// <summary>
+    /// Returns the reason why a history must not replace the log's records, or null. A restored or copied cluster reuses leader epochs, so the epochs alone
+    /// are trusted only for a segment that this cluster has recorded. It then replaces the log as its uploader's log would replace a follower's.
+    /// </summary>
+    private async Task<string?> FindConflictAsync(
+        Partition partition,
+        LogContinuation continuation,
+        StoreSurvey survey,
+        RemoteSegment last,
+        RemotePrefix history
+    )
+    {
+        if (!continuation.HasRecords)
+            return null;
+        var (state, offset) = (continuation.Log, continuation.Log.LogEndOffset - 1);
+        var copies = continuation.IsPrefixOf(history) ? continuation.FindCopiesOfLastBatch().FindAll(copy => survey.Ids.Contains(copy.Id)) : [];
+        if (copies.Count == 0)
+            return continuation.IsRecorded(last) ? null : "it may belong to a copy of this cluster, because the store lacks this log's last batch";
+        HashSet<uint> checksums = [];
+        if (offset >= state.LocalLogStartOffset)
+            AddChecksum(await context.Workers.RunAsync(() => partition.Log.Read(offset, 1, FetchIsolation.LogEnd, minOneMessage: true)));
+        foreach (var copy in copies)
+            AddChecksum((await segments.ReadAsync(new(copy, offset, copy.NextOffset), 1, []))?.Data);
+        return checksums.Count > 1 ? $"the store has other records at offset {offset}, as after the restore of a backup" : null;
+
+        void AddChecksum(FetchDataInfo? data)
+        {
+            using (data)
+            {
+                if (data is { Records.Length: > 0 })
+                    checksums.Add(new BatchHeader(data.Records.Span).Crc);
+            }
+        }
+    }
+}

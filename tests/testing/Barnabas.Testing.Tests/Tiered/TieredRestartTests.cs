@@ -1,0 +1,248 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Producer;
+using Barnabas.Tiering.Metadata;
+using static Barnabas.Testing.Tests.Tiered.TieredScenario;
+
+namespace Barnabas.Testing.Tests.Tiered;
+
+/// <summary>Tests leaders whose log ends before the uploaded records. The last record of each scenario is only local, and is lost with the log.</summary>
+public sealed class TieredRestartTests
+{
+    private const string LogDirectory = $"/data/{Topic}-0";
+    private const string RemoteMetadata = $"/data/{RemoteLogRecords.Topic}-0";
+
+    [Theory]
+    [InlineData(Location, LogDirectory)]
+    [InlineData(Location, LogDirectory, RemoteMetadata)]
+    [InlineData(LocalLayout, LogDirectory, RemoteMetadata)]
+    public void Only_replica_continues_after_its_last_remote_segment_if_directories_were_deleted(string layout, params string[] deleted)
+    {
+        var scenario = new TieredScenario(1, "barnabas.tiered.storage=/tiered", layout);
+        scenario.CreateOffloaded([1], 5);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        Array.ForEach(deleted, directory => DirectoryBackup.Delete(node.Disk, directory));
+
+        scenario.Start(node);
+        scenario.Append(3);
+
+        Assert.True(scenario.HasLogged("starts at offset 0 and continues at offset 4"));
+        scenario.AwaitLocalStart(6);
+        Assert.Equal([.. Range(0, 4), .. Range(5, 8)], scenario.Consume());
+        Assert.Equal(Range(0, 6), scenario.StoredOffsets);
+    }
+
+    [Fact]
+    public void Emptied_replica_accepts_no_write_while_the_store_is_down_even_after_another_restart()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        var node = scenario.Cluster.Nodes[0];
+        node.Kill();
+        DirectoryBackup.Delete(node.Disk, LogDirectory);
+        DirectoryBackup.Delete(node.Disk, RemoteMetadata);
+        scenario.Store.IsDown = true;
+        scenario.Start(node);
+        scenario.Advance(1);
+        scenario.Restart(1);
+
+        var producing = scenario.StartProducing(Topic, 1);
+        scenario.Advance(15);
+
+        Assert.Equal((false, 0), (producing.IsCompleted, scenario.Log(1).LogEndOffset));
+        Assert.Equal(UploadState.AwaitingRemoteEnd, scenario.Node(1).Replicas.Tiering!.StatusOf(scenario.Replica(1, Topic)!)!.State);
+        Assert.True(scenario.HasLogged("may end before its uploaded records"));
+        scenario.Store.Heal();
+        scenario.Await(producing);
+        Assert.Equal((0, 4), (scenario.Log(1).LogStartOffset, scenario.Log(1).LogEndOffset));
+    }
+
+    [Theory]
+    [InlineData(false, 0.5)]
+    [InlineData(true, 3)]
+    public void Intact_new_and_untiered_partitions_serve_while_the_store_hangs(bool isKilled, double maxSeconds)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateTiered([1], partitions: 2);
+        scenario.Create("plain", [1]);
+        scenario.Append(3);
+        scenario.AwaitLocalStart(2);
+        var node = scenario.Cluster.Nodes[0];
+        if (isKilled)
+            node.Kill();
+        else
+            scenario.Stop(node);
+        if (isKilled)
+            DirectoryBackup.Delete(node.Disk, "/data/plain-0");
+        scenario.Store.IsHung = true;
+        node.Start();
+        scenario.Await(() => node.Node is not null, 120);
+
+        Assert.InRange(scenario.Produce("plain", 1).TotalSeconds, 0, 0.5);
+        Assert.InRange(scenario.Produce(Topic, 1).TotalSeconds, 0, maxSeconds);
+        Assert.InRange(scenario.Produce(Topic, 1, partition: 1).TotalSeconds, 0, maxSeconds);
+        scenario.Create("new", [1], 1, "remote.storage.enable=true");
+        Assert.InRange(scenario.Produce("new", 1).TotalSeconds, 0, 0.5);
+    }
+
+    [Fact]
+    public void Replicas_that_were_all_emptied_continue_after_the_last_remote_segment()
+    {
+        var scenario = new TieredScenario(3);
+        scenario.CreateOffloaded([1, 2], 4);
+        var nodes = scenario.Cluster.Nodes.Take(2).ToList();
+        nodes.ForEach(node => node.Kill());
+        nodes.ForEach(node => DirectoryBackup.Delete(node.Disk, LogDirectory));
+        nodes.ForEach(node => node.Start());
+        scenario.Await(() => nodes.TrueForAll(node => node.Node is not null));
+
+        scenario.Append(2);
+
+        scenario.AwaitReplicas(1, 2);
+        scenario.Stop(scenario.Cluster.Nodes[scenario.Registration(Topic).Leader - 1]);
+        Assert.Equal([0, 1, 2, 4, 5], scenario.Consume());
+    }
+
+    [Fact]
+    public void Uncleanly_elected_leader_continues_after_the_records_that_its_predecessor_uploaded()
+    {
+        var scenario = new TieredScenario(5);
+        scenario.CreateOffloaded([1, 2], 2, "unclean.leader.election.enable=true");
+        scenario.Stop(scenario.Cluster.Nodes[1]);
+        scenario.Append(3);
+        scenario.Await(() => scenario.Log(1).LocalLogStartOffset == 4);
+        scenario.Stop(scenario.Cluster.Nodes[0]);
+
+        scenario.Start(scenario.Cluster.Nodes[1]);
+        scenario.Append(1);
+
+        Assert.Equal([0, 1, 2, 3, 5], scenario.Consume());
+        scenario.Start(scenario.Cluster.Nodes[0]);
+        scenario.AwaitReplicas(1, 2);
+        scenario.Stop(scenario.Cluster.Nodes[1]);
+        Assert.Equal([0, 1, 2, 3, 5], scenario.Consume());
+    }
+
+    [Theory]
+    [InlineData(LogDirectory, 7)]
+    [InlineData("/data", 7)]
+    [InlineData("/data/__cluster_metadata-0", -1)]
+    public void Partition_keeps_its_uploaded_records_after_an_older_backup_is_restored(string directory, long lost)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        var backup = new DirectoryBackup(node.Disk, directory);
+        for (var end = 4; end <= 8; end += 2)
+        {
+            scenario.Start(node);
+            scenario.Append(2);
+            scenario.AwaitLocalStart(end - 1);
+            scenario.Stop(node);
+        }
+        backup.Restore(node.Disk);
+
+        scenario.Start(node);
+        scenario.Advance(0.1);
+        scenario.Append(2);
+
+        Assert.Equal(Range(0, 10).Except([lost]), scenario.Consume());
+    }
+
+    [Fact]
+    public void Followers_of_an_untiered_topic_catch_up_after_older_metadata_is_restored()
+    {
+        var scenario = new TieredScenario(2);
+        scenario.Create("plain", [1, 2]);
+        var nodes = scenario.Cluster.Nodes.ToList();
+        var backups = nodes.ConvertAll(node => new DirectoryBackup(node.Disk, "/data/__cluster_metadata-0"));
+        for (var i = 0; i < 3; i++)
+        {
+            RestartAll(() => { });
+            scenario.Produce("plain", 1);
+        }
+
+        RestartAll(() => nodes.ForEach(node => backups[node.Id - 1].Restore(node.Disk)));
+        scenario.Produce("plain", 1, acks: Acks.Leader);
+
+        Assert.True(scenario.HasLogged("Raised the leader epoch"));
+        scenario.Await(() => nodes.TrueForAll(node => scenario.Replica(node.Id, "plain")!.Log.LogEndOffset == 4));
+
+        void RestartAll(Action whileDown)
+        {
+            nodes.ForEach(node => node.Kill());
+            whileDown();
+            nodes.ForEach(node => node.Start());
+            scenario.Await(() => nodes.TrueForAll(node => node.Node is not null) && scenario.Registration("plain").Isr.Length == 2);
+        }
+    }
+
+    [Fact]
+    public void Restored_node_that_has_written_other_records_keeps_them()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        var backup = new DirectoryBackup(node.Disk, "/data");
+        scenario.Start(node);
+        scenario.Append(4);
+        scenario.AwaitLocalStart(5);
+        scenario.Stop(node);
+        backup.Restore(node.Disk);
+        scenario.Store.IsDown = true;
+        scenario.Start(node);
+        scenario.Append(1);
+
+        scenario.Store.Heal();
+        scenario.Await(() => scenario.HasLogged("the store has other records at offset 2"), 60);
+
+        Assert.Equal([0, 1, 6], scenario.Consume());
+        Assert.Superset(Range(0, 5).ToHashSet(), scenario.StoredOffsets.ToHashSet());
+    }
+
+    [Fact]
+    public void Transaction_whose_marker_was_lost_is_aborted_and_does_not_block_consumers()
+    {
+        var scenario = new TieredScenario(1, "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1");
+        scenario.CreateOffloaded([1], 2);
+        scenario.Run(async environment =>
+        {
+            await using var producer = scenario.NewProducer(environment, "writer");
+            await producer.InitTransactionsAsync();
+            producer.BeginTransaction();
+            await producer.ProduceAsync(scenario.NextRecord());
+            await producer.ProduceAsync(scenario.NextRecord());
+            await producer.AbortTransactionAsync();
+        });
+        scenario.Await(() => scenario.Log(1).LocalLogStartOffset >= 3);
+        var node = scenario.Cluster.Nodes[0];
+        node.Kill();
+        DirectoryBackup.Delete(node.Disk, LogDirectory);
+
+        scenario.Start(node);
+        scenario.Append(1);
+
+        Assert.True(scenario.HasLogged("because its marker was lost"));
+        Assert.Equal(scenario.Log(1).LogEndOffset, scenario.Log(1).LastStableOffset);
+        Assert.Equal([0, 1, 4], scenario.Consume());
+    }
+
+    [Fact]
+    public void Emptied_replica_reuses_no_offset_of_deleted_segments()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        scenario.DeleteRecords(3);
+        scenario.Await(() => scenario.StoredOffsets.Count == 0);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        DirectoryBackup.Delete(node.Disk, LogDirectory);
+
+        scenario.Start(node);
+        scenario.Append(1);
+
+        Assert.Equal((3, 4), (scenario.ListOffset(OffsetSpec.Earliest).Offset, scenario.ListOffset(OffsetSpec.Latest).Offset));
+    }
+}
