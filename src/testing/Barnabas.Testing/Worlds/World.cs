@@ -46,6 +46,9 @@ internal sealed class World
     /// <summary>Called for each log message at the error level or above.</summary>
     internal Action<SimulatedProcess, string, Exception?>? ErrorLogged { get; set; }
 
+    /// <summary>Called with each warning that a process logs.</summary>
+    internal Action<string>? WarningLogged { get; set; }
+
     internal int Seed { get; }
 
     /// <summary>The initial wall-clock time.</summary>

@@ -22,6 +22,8 @@ internal sealed class WorldLoggers(World world, SimulatedProcess process) : ILog
         world.LogEvent(process.Name, $"{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.GetType().Name}: {exception.Message})")}");
         if (logLevel >= LogLevel.Error)
             world.ErrorLogged?.Invoke(process, formatter(state, exception), exception);
+        else if (logLevel == LogLevel.Warning)
+            world.WarningLogged?.Invoke(formatter(state, exception));
     }
 
     public void Dispose() { }

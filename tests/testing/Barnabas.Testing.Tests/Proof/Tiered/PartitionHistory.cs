@@ -33,6 +33,9 @@ internal sealed class PartitionHistory(Trial trial, int index)
     private readonly Dictionary<(int Epoch, long NextOffset), KnownBatch> _batches = [];
     private readonly Dictionary<int, Replica> _replicas = [];
 
+    /// <summary>Whether the partition has had two different batches at one offset.</summary>
+    internal bool HasForked => LastBatches.Skip(1).Any();
+
     /// <summary>The last batch of each branch.</summary>
     internal IEnumerable<KnownBatch> LastBatches => _batches.Values.Except(_batches.Values.Select(known => known.Previous).OfType<KnownBatch>());
 

@@ -41,8 +41,9 @@ internal sealed class TieringOperator(TieringTrial trial, string name) : Actor(t
     }
 
     private Task ActAsync(AdminClient admin, TopicPartition partition, TimeProvider time) =>
-        Random.Next(16) switch
+        Random.Next(trial.HasAccidents ? 22 : 16) switch
         {
+            >= 16 => trial.Accidents.CauseAsync(partition, time),
             0 => ConfigureAsync(admin, new() { ["retention.ms"] = Random.Pick("-1", "2000", "5000"), ["retention.bytes"] = Random.Pick("-1", "-1", "3000") }),
             1 or 2 => ConfigureAsync(admin, PickTiering(Random)),
             3 => DisableAsync(admin, time),
@@ -57,7 +58,7 @@ internal sealed class TieringOperator(TieringTrial trial, string name) : Actor(t
         };
 
     // The node's own task never completes if the node is killed during its shutdown.
-    private static async Task StopAsync(SimulatedNode node, TimeProvider time)
+    internal static async Task StopAsync(SimulatedNode node, TimeProvider time)
     {
         var process = node.Process;
         var stopped = node.StopAsync();
@@ -65,9 +66,14 @@ internal sealed class TieringOperator(TieringTrial trial, string name) : Actor(t
             await Task.Delay(TimeSpan.FromMilliseconds(50), time);
     }
 
-    private async Task ConfigureAsync(AdminClient admin, Dictionary<string, string?> settings)
+    private Task ConfigureAsync(AdminClient admin, Dictionary<string, string?> settings)
     {
         Log($"set {string.Join(", ", settings)}");
+        return AlterTopicAsync(admin, settings);
+    }
+
+    internal static async Task AlterTopicAsync(AdminClient admin, Dictionary<string, string?> settings)
+    {
         var topic = new ConfigResource(ConfigResourceType.Topic, Trial.Topic);
         AlterConfig[] changes = [.. settings.Select(setting => new AlterConfig(setting.Key, AlterConfigOperation.Set, setting.Value))];
         _ = (await admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [topic] = changes }))[topic].Value;

@@ -12,7 +12,8 @@ namespace Barnabas.Testing.Tests.Proof.Tiered;
 
 /// <summary>
 /// One seed of a tiered topic on three brokers, with faults of the nodes, the network and the store, while operators change the topic. Afterwards every
-/// replica must serve all of its records, the tiers must settle, and the topic's deletion must leave no object.
+/// replica must serve all of its records, the tiers must settle, and the topic's deletion must leave no object. Two of three seeds also have
+/// <see cref="Tiered.Accidents"/>, and the <see cref="UploadLedger"/> accounts for every upload.
 /// </summary>
 internal sealed class TieringTrial : Trial
 {
@@ -20,9 +21,11 @@ internal sealed class TieringTrial : Trial
 
     // A replica with outdated metadata can try to use a segment that the leader has deleted. A topic cannot be created while a broker is stopping.
     private static readonly string[] ExpectedErrors = [SimulatedStore.FailureText, "does not exist", "No remote segment of", "Failed to auto-create"];
+    private static readonly string[] ErrorsOfAccidents = ["is offline: its only replica"];
 
     private readonly bool _isFlushed;
     private string? _unexpectedError;
+    private bool _isTopicUnknown;
 
     internal TieringTrial(int seed)
         : base(new World(seed, eventsKept: 3000, interleavesJobs: seed % 4 == 0))
@@ -54,13 +57,16 @@ internal sealed class TieringTrial : Trial
             DiskStallRate = World.Jobs is null ? 0 : 0.01,
             MaxDiskStall = TimeSpan.FromMilliseconds(50),
         };
+        (HasAccidents, Accidents, Uploads) = (seed % 3 != 0, new(this), new(this));
         Store = new(World) { Latency = TimeSpan.FromMilliseconds(Random.Pick(1, 10, 50)), Written = OnWritten };
+        var link = new StoreLink(World, Store, HasAccidents && Random.OneIn(3) ? Random.Pick(10_000, 40_000) : null, Uploads.OnDeleted);
+        World.WarningLogged = Uploads.OnWarning;
         Histories = [.. Enumerable.Range(0, Partitions).Select(index => new PartitionHistory(this, index))];
         LogStarts = [.. Histories.Select((history, index) => new LogStartInvariant(this, index, history))];
         World.ErrorLogged = OnErrorLogged;
         foreach (var node in Cluster.Nodes)
         {
-            Store.Attach(node);
+            node.AdjustEnvironment = environment => environment with { OpenRemoteStore = _ => link };
             node.Ending = () => TryObserve(node);
         }
     }
@@ -70,6 +76,12 @@ internal sealed class TieringTrial : Trial
     internal SimulatedStore Store { get; }
 
     internal bool ElectsUncleanly { get; }
+
+    internal bool HasAccidents { get; }
+
+    internal Accidents Accidents { get; }
+
+    internal UploadLedger Uploads { get; }
 
     internal IReadOnlyList<PartitionHistory> Histories { get; }
 
@@ -86,9 +98,9 @@ internal sealed class TieringTrial : Trial
     internal IEnumerable<(SimulatedNode Node, Partition Replica)> Replicas =>
         Cluster.Nodes.SelectMany(node => ReplicasOn(node.Node).Select(replica => (node, replica)));
 
-    private bool IsLossless => _isFlushed && !ElectsUncleanly;
+    private bool IsLossless => _isFlushed && !ElectsUncleanly && !Accidents.HasLostRecords;
 
-    private bool IsTiered => Image.Configs.ConfigsOf(ConfigResource.ForTopic(Topic)).GetValueOrDefault("remote.storage.enable") == "true";
+    internal bool IsTiered => Image.Configs.ConfigsOf(ConfigResource.ForTopic(Topic)).GetValueOrDefault("remote.storage.enable") == "true";
 
     internal PartitionRegistration RegistrationOf(int partition) => Image.Topics.FindPartition(Topic, partition)!;
 
@@ -114,10 +126,11 @@ internal sealed class TieringTrial : Trial
         if (_unexpectedError is not null)
             Hold(false, _unexpectedError);
         // Disabling may remove the records that have been uploaded by then.
-        foreach (var start in Controller.Core is null || IsTiered ? [] : LogStarts)
+        if (Controller.Core is null || _isTopicUnknown)
+            return;
+        foreach (var start in IsTiered ? [] : LogStarts)
             start.Allow(start.UploadedOffset);
-        foreach (var node in Cluster.Nodes)
-            TryObserve(node);
+        Uploads.Observe(isStable: Cluster.Nodes.Count(TryObserve) == Cluster.Nodes.Count);
     }
 
     protected override void RunScenario()
@@ -125,6 +138,8 @@ internal sealed class TieringTrial : Trial
         foreach (var node in Cluster.AllNodes)
             node.Start();
         Wait(() => Cluster.AllNodes.All(node => node.Started.IsCompleted), Start, "startup");
+        var metadata = HasAccidents && Random.OneIn(12) ? Accidents.BackUpMetadata() : null;
+        var predatesTopic = metadata is not null;
         Await("topic creation", Start, CreateTopicAsync);
 
         var (writer, reader) = (new TimestampWriter(this), new ReplicaReader(this));
@@ -133,19 +148,53 @@ internal sealed class TieringTrial : Trial
             actors.Add(new TransactionalWriter(this, "teller"));
         actors.ForEach(actor => actor.Start());
         Watched(() => false, TimeSpan.FromSeconds(1));
+        metadata ??= HasAccidents && Random.OneIn(4) ? Accidents.BackUpMetadata() : null;
         // The internal topics are flushed, so any node may lose power at any time.
         var faults = Random.OneIn(3) ? null : new FaultInjector(Cluster, () => Watch.FindSyncProblem() is null, isFlushed: true) { SkewsClocks = false };
         Watched(() => false, TimeSpan.FromSeconds(Random.Next(3, 8)));
         IsOver = true;
         faults?.End();
+        var remedies = new Remedies(this);
+        if (HasAccidents)
+            remedies.Start();
         WaitForActors(actors);
 
+        CheckRecovery(reader, writer);
+        if (metadata is not null && predatesTopic)
+        {
+            remedies.Stop();
+            KeepObjectsOfUnknownTopic(metadata);
+            return;
+        }
+        if (metadata is not null)
+        {
+            Accidents.RestoreMetadata(metadata);
+            CheckRecovery(reader, writer);
+        }
+        remedies.Stop();
+        Uploads.OnTopicDeletion();
+        DeleteTopic();
+    }
+
+    private void KeepObjectsOfUnknownTopic(DirectoryBackup metadata)
+    {
+        _isTopicUnknown = true;
+        Accidents.RestoreMetadata(metadata);
+        // A deletion may have been in flight.
+        Watched(() => false, TimeSpan.FromSeconds(1));
+        var keys = Store.SegmentKeys;
+        Watched(() => false, TimeSpan.FromSeconds(80));
+        Hold(Store.SegmentKeys.SequenceEqual(keys), "objects were deleted because the restored metadata lacks their topic");
+    }
+
+    private void CheckRecovery(ReplicaReader reader, TimestampWriter writer)
+    {
         Require("recovery", Recovery, () => Watch.FindSyncProblem() ?? FindReplicaDifference());
         Await("reading all records", Finish, reader.ReadEverythingAsync);
         foreach (var (node, replica) in IsLossless ? Replicas : [])
             writer.Check(replica.TopicPartition.Partition, Histories[replica.TopicPartition.Partition].LogOf(node.Id), replica.Log.LogStartOffset);
         Require("settling the tiers", Recovery, () => Replicas.Select(at => FindPendingWork(at.Node, at.Replica)).FirstOrDefault(work => work is not null));
-        DeleteTopic();
+        Uploads.CheckRetained();
     }
 
     private static IEnumerable<Partition> ReplicasOn(BrokerNode? broker)
@@ -157,7 +206,7 @@ internal sealed class TieringTrial : Trial
         }
     }
 
-    private static string? FindPendingWork(SimulatedNode node, Partition replica)
+    private string? FindPendingWork(SimulatedNode node, Partition replica)
     {
         var log = replica.Log;
         var where = $"{replica.TopicPartition} on node {node.Id}";
@@ -167,7 +216,8 @@ internal sealed class TieringTrial : Trial
             return remote.Usage.Count > 0 ? $"{where} is not tiered, but has {remote.Usage.Count} remote segments" : null;
         if (!replica.IsLeader)
             return null;
-        if (remote.Readable().Concat(remote.Unreadable()).FirstOrDefault(segment => segment.NextOffset <= log.LogStartOffset) is { } expired)
+        var segments = remote.Readable().Concat(remote.Unreadable());
+        if (segments.FirstOrDefault(segment => segment.NextOffset <= log.LogStartOffset && !Uploads.MayBeAbandoned(segment)) is { } expired)
             return $"{where} has not deleted {expired}";
         var isDue = !tiering.IsCopyDisabled && log.ActiveSegmentBaseOffset <= log.LastStableOffset;
         return isDue && Math.Max(log.UploadedEndOffset, log.LocalLogStartOffset) < log.ActiveSegmentBaseOffset ? $"{where} has segments to upload" : null;
@@ -203,6 +253,8 @@ internal sealed class TieringTrial : Trial
         {
             if (RegistrationOf(replicas.Key.Partition).IsReassigning || replicas.Count() != RegistrationOf(replicas.Key.Partition).Replicas.Length)
                 return $"{replicas.Key} is being reassigned";
+            if (replicas.Any(replica => replica is { IsLeader: true, Doubt: not LogDoubt.None, Log.Config.Tiering: not null }))
+                return $"the leader of {replicas.Key} has not compared its log with the store";
             if (replicas.SelectMany(replica => new[] { replica.Log.LogEndOffset, replica.Log.HighWatermark }).Distinct().Count() > 1)
                 return $"the replicas of {replicas.Key} end at {string.Join(", ", replicas.Select(replica => replica.Log.LogEndOffset))}";
             if (IsLossless && replicas.DistinctBy(replica => replica.Log.LastStableOffset).Count() > 1)
@@ -228,7 +280,9 @@ internal sealed class TieringTrial : Trial
             while (Image.Topics.Find(Topic) is not null)
                 await admin.DeleteTopicsAsync([Topic]);
         });
-        Require("deleting the objects", CleanupTimeout, () => Store.SegmentKeys.FirstOrDefault());
+        // The objects of a partition without metadata are unexplained, and stay.
+        if (!Accidents.HasLostRemoteMetadata)
+            Require("deleting the objects", CleanupTimeout, () => Store.SegmentKeys.FirstOrDefault());
     }
 
     private void Require(string what, TimeSpan limit, Func<string?> findProblem)
@@ -242,6 +296,7 @@ internal sealed class TieringTrial : Trial
     {
         if (!key.EndsWith(".log", StringComparison.Ordinal))
             return;
+        Uploads.OnWritten(key, content);
         foreach (var batch in RecordBatches.Enumerate(content))
         {
             foreach (var start in LogStarts.Where((_, index) => Histories[index].Find(batch) is not null))
@@ -251,7 +306,7 @@ internal sealed class TieringTrial : Trial
 
     private void OnErrorLogged(SimulatedProcess process, string message, Exception? exception)
     {
-        if (!ExpectedErrors.Any(text => message.Contains(text, StringComparison.Ordinal)))
+        if (!ExpectedErrors.Concat(HasAccidents ? ErrorsOfAccidents : []).Any(text => message.Contains(text, StringComparison.Ordinal)))
             _unexpectedError ??= $"{process.Name} logged an error: {message} {exception}";
     }
 }

@@ -26,6 +26,9 @@ public sealed class TieringTrialTests
         });
 
         if (seeds.Length >= SeedCount)
-            Assert.Superset(new HashSet<string> { "remote fetch", "remote aborted transaction", "replaced disk" }, situations.ToHashSet());
+            Assert.Superset(
+                new HashSet<string> { "remote fetch", "remote aborted transaction", "replaced disk", "continued after the store" },
+                situations.ToHashSet()
+            );
     }
 }
