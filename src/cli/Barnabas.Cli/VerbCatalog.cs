@@ -121,10 +121,10 @@ internal static class VerbCatalog
         new(
             "tiered-storage",
             null,
-            "lists and restores the topics in a lost cluster's bucket",
+            "lists, restores and prunes the topics in a cluster's bucket",
             () => new TieredStorageVerb(),
             BrokerPrecedesSubcommand: false,
-            SpecifiesBrokers: arguments => arguments is not ["restore", ..]
+            SpecifiesBrokers: arguments => arguments is not ["restore" or "prune", ..]
         ),
         new(
             "producer-perf-test",

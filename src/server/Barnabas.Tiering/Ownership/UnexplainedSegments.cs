@@ -27,7 +27,8 @@ internal sealed record UnexplainedSegments(TopicIdPartition Partition, SegmentLa
     )
     {
         List<(TopicIdPartition Partition, SegmentLayout Layout, HashSet<Uuid> Ids)> candidates = [];
-        foreach (var topic in topics)
+        // Other names are not those of topics, and must not reach the reports.
+        foreach (var topic in topics.Where(static topic => topic.Name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')))
         {
             foreach (var partition in topic.Partitions.Select(topic.PartitionOf))
             {
@@ -58,6 +59,8 @@ internal sealed record UnexplainedSegments(TopicIdPartition Partition, SegmentLa
         var names = await Layout.Store.ListAsync(prefix, cancellation);
         var segments = names.Where(name => IdOf(name) is { } id && Ids.Contains(id)).GroupBy(IdOf).ToList();
         await Concurrently.MapAsync(segments, SegmentDiscovery.MaxRequests, DeleteSegmentAsync, cancellation);
+        if (Kind != UnexplainedKind.UnlistedSegments)
+            await new DeletionMarker(Layout, Partition).DeleteAsync(cancellation);
 
         // Without its manifest, the rest of a segment is an unfinished upload and not a damaged one.
         async Task<bool> DeleteSegmentAsync(IEnumerable<string> objects, CancellationToken token)

@@ -93,8 +93,8 @@ internal static class RestoreOutput
             ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
             : null;
 
-    // A cell is a long, a string or null.
-    private static void Print(VerbContext context, string[] header, IEnumerable<object?[]> rows)
+    /// <summary>Prints a table or its JSON form. A cell is a long, a string or null.</summary>
+    public static void Print(VerbContext context, string[] header, IEnumerable<object?[]> rows)
     {
         if (context.Listing is not { } listing)
         {

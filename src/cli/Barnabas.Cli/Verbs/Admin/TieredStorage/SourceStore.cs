@@ -4,13 +4,14 @@ using Barnabas.Configuration;
 using Barnabas.Server;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
+using Barnabas.Tiering.Ownership;
 using Barnabas.Tiering.Reading;
 using Barnabas.Tiering.Restore;
 using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
 
-/// <summary>The bucket or directory that barnabas tiered-storage reads. A directory is opened without write access.</summary>
+/// <summary>The bucket or directory that barnabas tiered-storage uses.</summary>
 internal sealed class SourceStore : IDisposable
 {
     private const string SettingsPrefix = "rsm.config.";
@@ -27,8 +28,9 @@ internal sealed class SourceStore : IDisposable
     /// <param name="context">The command's context.</param>
     /// <param name="location">An <c>s3://</c> URL or a directory.</param>
     /// <param name="configFile">A properties file with <c>rsm.config.*</c> keys, such as a broker's; or null.</param>
+    /// <param name="isWritable">Whether to open a directory with write access.</param>
     /// <exception cref="ConfigException">A setting is invalid or not supported.</exception>
-    public SourceStore(VerbContext context, string location, string? configFile)
+    public SourceStore(VerbContext context, string location, string? configFile, bool isWritable = false)
     {
         var settings = ToolClients
             .LoadProperties(configFile)
@@ -40,7 +42,7 @@ internal sealed class SourceStore : IDisposable
         var logger = ToolEnvironment.Loggers(context).CreateLogger("Barnabas.TieredStorage");
         _workers = new(context.Time, logger, Threads);
         _store = options.Directory is { } directory
-            ? RemoteStore.OfDirectory(new PhysicalDisk { IsReadOnly = true }, RootOf(directory), _workers)
+            ? RemoteStore.OfDirectory(new PhysicalDisk { IsReadOnly = !isWritable }, RootOf(directory), _workers)
             : TieredBucket.Open(options, context.Time, logger, RetryTime);
         _keyPrefix = options.KeyPrefix;
         _cache = new(RestoreSource.CacheBytes, context.Time);
@@ -49,6 +51,8 @@ internal sealed class SourceStore : IDisposable
 
     /// <inheritdoc cref="StoredTopic.ListAsync" path="/summary"/>
     public Task<List<StoredTopic>> ListAsync(string? name) => StoredTopic.ListAsync(_store, _keyPrefix, name, _stopping.Token);
+
+    public async Task<OwnerMarker?> ReadMarkerAsync(string name) => (await OwnerMarker.ReadAsync(_store, _keyPrefix + name, _stopping.Token)).Marker;
 
     public RestoreSource Open(StoredTopic topic) => new(topic, _cache, _stopping.Token);
 

@@ -9,15 +9,15 @@ using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
 
-/// <summary>barnabas tiered-storage: lists the topics in a bucket or directory, or restores one into a new cluster.</summary>
+/// <summary>barnabas tiered-storage: lists the topics in a bucket or directory, restores one into a new cluster, or prunes unused segments.</summary>
 internal sealed class TieredStorageVerb : Verb
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ArgumentParser _parser = new(
         "barnabas tiered-storage",
-        "Lists and restores the topics in the tiered storage of a lost cluster. Reads the objects of Barnabas, Aiven's plugin and LocalTieredStorage, and "
-            + "never changes them."
+        "Lists and restores the topics in the tiered storage of a lost cluster, and deletes the segments that a cluster does not use. Reads the "
+            + "objects of Barnabas, Aiven's plugin and LocalTieredStorage. Only prune changes them."
     )
     {
         HelpStatus = 0,
@@ -25,6 +25,7 @@ internal sealed class TieredStorageVerb : Verb
         CommandsMetavar = "COMMAND",
     };
 
+    private readonly PruneCommand _prune;
     private readonly Source _list;
     private readonly Argument _listedTopic;
     private readonly Source _restore;
@@ -82,11 +83,14 @@ internal sealed class TieredStorageVerb : Verb
             "Succeed although uploaded, committed records are left out: lost first or last segments, other histories, and records after an open transaction."
         );
         _dryRun = restore.Flag("--dry-run", "Read and check all records and print the report, but change nothing.");
+        _prune = new(_parser);
     }
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var call = _parser.ParseOrHelp(ExtraCommands.MoveCommandToFront(arguments));
+        if (call.Command == _prune.Parser)
+            return await _prune.RunAsync(context, call);
         var source = call.Command == _list.Command ? _list : _restore;
         context.Listing = call.Has(source.Json) ? new JsonListing() : null;
         using var store = new SourceStore(context, call.Required(source.From), call.ValueOf(source.StorageConfig));
