@@ -134,13 +134,9 @@ public sealed partial class AdminClient
                 };
         }
 
-        return new LogDirectory(
-            directory.ErrorCode == ErrorCode.None ? null : directory.ErrorCode.ToException(),
-            replicas,
-            directory.TotalBytes < 0 ? null : directory.TotalBytes,
-            directory.UsableBytes < 0 ? null : directory.UsableBytes,
-            directory.IsCordoned
-        )
+        var error = directory.ErrorCode == ErrorCode.None ? null : directory.ErrorCode.ToException();
+        var (total, usable) = (directory.TotalBytes, directory.UsableBytes);
+        return new LogDirectory(error, replicas, total < 0 ? null : total, usable < 0 ? null : usable, directory.IsCordoned)
         {
             Store = StoreStatus.Read(directory.UnknownTaggedFields),
         };
