@@ -81,6 +81,7 @@ internal static class RowCatalog
         yield return new ParquetBackfillRow();
         yield return new S3CommitRow();
         yield return new WideRecordsRow();
+        yield return new OptionalFieldsRow();
         yield return new DatabaseSinkRow("connect/mongodb-sink", scratch => new MongoSinkDatabase(scratch));
         yield return new DatabaseSinkRow("connect/mysql-sink", scratch => new MySqlSinkDatabase(scratch));
         yield return new IdleConnectorsRow();

@@ -114,6 +114,15 @@ public sealed class SinkModelTests
         "update {'_id': 1} {'$push': {'a': {'$each': [], '$slice': 1}}}; update {'_id': 1} {'$unset': {'b': ''}}"
     )]
     [InlineData(Series, null, "{_id: 1, at: 1713763500000}", SeriesInsert)]
+    [InlineData(Series + "|epoch.time.unit=seconds", null, "{_id: 1, at: 1713763500}", SeriesInsert)]
+    [InlineData(Series + "|epoch.time.unit=seconds", null, "{_id: 1, at: 1713763499.9999}", SeriesInsert)]
+    [InlineData(Series, null, "{_id: 1, at: '2024-04-22T05:24:59.9999999Z'}", SeriesInsert)]
+    [InlineData(
+        Series,
+        null,
+        "{_id: 1, at: 1713763500}",
+        "error: As Unix epoch milliseconds, the time is in 1970. Set epoch.time.unit=seconds, or milliseconds if that date is correct."
+    )]
     [InlineData(Series, null, "{_id: 1, at: '2024-04-22 05:25:00'}", SeriesInsert)]
     [InlineData(Series, null, "{_id: 1, at: '2024-04-22T14:25:00.000000+09:00[Asia/Seoul]'}", SeriesInsert)]
     [InlineData(Series + "|timeseries.timefield.auto.convert.date.format=dd/MM/yyyy HH:mm", null, "{_id: 1, at: '22/04/2024 05:25'}", SeriesInsert)]

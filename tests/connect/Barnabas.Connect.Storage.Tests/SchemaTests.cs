@@ -98,9 +98,9 @@ public sealed class SchemaTests : IDisposable
 
     [Theory]
     [InlineData("""{"t":"warm","new":1}""", ", field 't': A column of type Float64 cannot store a string")]
-    [InlineData("""{"t":9007199254740993}""", ", field 't': A column of type Float64 cannot store the value 9007199254740993")]
+    [InlineData("""{"t":1e999}""", ", field 't': A column of type Float64 cannot store the value 1E+999")]
     [InlineData("""{"new":[1,"a"]}""", ", field 'new': A column of type Float64 cannot store a string")]
-    [InlineData("""{"T":1}""", ": Field 'T' differs from another field only in case")]
+    [InlineData("""{"t":1,"T":1}""", ": Field 'T' differs from another field only in case")]
     [InlineData("[1]", ": A column of type Struct cannot store an array")]
     public async Task A_value_that_does_not_fit_is_a_dead_letter_and_adds_no_column(string value, string cause)
     {
@@ -173,12 +173,12 @@ public sealed class SchemaTests : IDisposable
     }
 
     [Fact]
-    public async Task A_numeric_column_accepts_a_quoted_number_only_if_it_keeps_its_digits()
+    public async Task A_numeric_column_accepts_a_quoted_number_only_in_the_syntax_of_JSON()
     {
         var task = await TaskDriver.StartAsync(_store, ["format.class=AvroFormat"], isTolerant: true);
         await task.PutJsonAsync("""{"n":1}""", """{"n":"2.5"}""", """{"n":"-0.25"}""");
         Assert.Empty(task.DeadLetters);
-        await task.PutJsonAsync("""{"n":"007"}""", """{"n":"9007199254740993"}""", """{"n":"n/a"}""");
+        await task.PutJsonAsync("""{"n":"007"}""", """{"n":""}""", """{"n":"n/a"}""");
         Assert.Equal(3, task.DeadLetters.Count);
     }
 }

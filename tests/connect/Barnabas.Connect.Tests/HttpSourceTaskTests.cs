@@ -69,6 +69,22 @@ public sealed class HttpSourceTaskTests : IOffsetReader, IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_empty_array_is_kept_and_does_not_fix_the_element_type()
+    {
+        await using var api = await HttpPeer.StartAsync(_ => new(200, """[{"a":[],"o":{}},{"a":[1,2.5]},{"a":[9007199254740993,0.5]}]"""));
+        var values = (await ReadRecordsAsync(api, 3, ("http.response.value", "struct"))).Select(record => (Struct)record.Value!).ToList();
+        Assert.IsType<Struct>(values[0].Get("o"));
+        Assert.Equal(
+            [
+                [],
+                [1.0, 2.5],
+                ["9007199254740993", "0.5"],
+            ],
+            values.Take(3).Select(value => (List<object?>)value.Get("a")!)
+        );
+    }
+
+    [Fact]
     public async Task Empty_and_no_content_responses_produce_no_records()
     {
         var count = 0;

@@ -69,31 +69,6 @@ public sealed class JdbcBlameTests(PostgreSql server)
         Assert.Equal("24 24.5 9223372036854775807", await PostgreSql.QueryAsync(database, "select string_agg(v::text, ' ' order by v) from t"));
     }
 
-    [Theory]
-    [InlineData("numeric(5,2)[]", 1.25, 1.255)]
-    [InlineData("real[]", 1.5, 1.00000000001)]
-    [InlineData("timestamp(0)[]", "2024-01-01 00:00:01", "2024-01-01 00:00:01.5")]
-    public async Task An_array_column_rounds_no_schemaless_element(string type, object exact, object rounded)
-    {
-        var (url, database) = await server.CreateDatabaseAsync();
-        await PostgreSql.ExecuteAsync(database, $"create table t(v {type})");
-        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true);
-
-        await sink.PutAsync([Row(exact), Row(rounded)]);
-
-        Assert.Equal(1L, await PostgreSql.QueryAsync(database, "select count(*) from t"));
-
-        SinkRecord Row(object item) =>
-            sink.Record("t", null) with
-            {
-                ValueSchema = null,
-                Value = new Dictionary<object, object?>
-                {
-                    ["v"] = new List<object?> { null, item },
-                },
-            };
-    }
-
     [Fact]
     public async Task Only_invalid_records_are_rejected()
     {

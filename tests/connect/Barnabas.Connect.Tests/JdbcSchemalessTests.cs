@@ -11,7 +11,7 @@ namespace Barnabas.Connect.Tests;
 public sealed class JdbcSchemalessTests(PostgreSql server)
 {
     [Fact]
-    public async Task An_existing_table_decides_the_types_and_no_value_is_rounded_or_dropped()
+    public async Task An_existing_table_decides_the_types_and_no_value_is_dropped()
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(database, "create table t(id int, price numeric(5,1), at timestamptz, big numeric, tags jsonb)");
@@ -24,9 +24,9 @@ public sealed class JdbcSchemalessTests(PostgreSql server)
             """{"id":4,"unknown":1}""",
             """{"id":5,"unknown":null}"""
         );
-        Assert.Equal([1L, 2, 3], sink.Rejected.Select(row => row.Offset));
+        Assert.Equal([1L, 3], sink.Rejected.Select(row => row.Offset));
         Assert.Equal(
-            """1 24.5 1713731100 18446744073709551616 {"a": [1]};5""",
+            """1 24.5 1713731100 18446744073709551616 {"a": [1]};3 24.6;5""",
             await PostgreSql.QueryAsync(
                 database,
                 "select string_agg(concat_ws(' ', id, price, extract(epoch from at)::bigint, big, tags), ';' order by id) from t"

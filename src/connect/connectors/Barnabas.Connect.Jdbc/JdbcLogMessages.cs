@@ -41,9 +41,6 @@ internal static partial class JdbcLogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "Extended the table {Table}: {Statement}")]
     public static partial void TableExtended(ILogger logger, string table, string statement);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The {Type} column {Column} of {Table} rounds values. Widen it to store them exactly.")]
-    public static partial void ColumnRounds(ILogger logger, string type, string column, string table);
-
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The column {Column} of {Table} has dates that its Connect type cannot represent, such as {Value}. They are read as null or as the "

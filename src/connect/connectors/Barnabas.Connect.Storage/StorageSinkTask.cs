@@ -44,7 +44,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     {
         var config = new StorageConfig(flavor, configs);
         _store = store ?? config.OpenStore(context.Time, context.Logger);
-        var format = config.CreateFormat(_store);
+        var format = config.CreateFormat(_store, context.Logger);
         var takeover = config.OriginalLogsDirectory is { } logs
             ? new HdfsTakeover(_store, config, context.ConnectorName, logs, format.Extension, context.Logger)
             : null;

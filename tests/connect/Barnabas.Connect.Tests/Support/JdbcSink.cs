@@ -3,7 +3,7 @@ using Barnabas.Connect.Jdbc.Sink;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol.Records;
-using Microsoft.Extensions.Logging.Abstractions;
+using Barnabas.Tests.Support;
 
 namespace Barnabas.Connect.Tests.Support;
 
@@ -16,6 +16,8 @@ internal sealed class JdbcSink : IErrantRecordReporter, IAsyncDisposable
 
     /// <summary>The offset and reason of each errant record.</summary>
     public List<(long Offset, string Reason)> Rejected { get; } = [];
+
+    public RecordingLogger Log { get; } = new();
 
     /// <summary>The wait reasons that the task reported.</summary>
     public List<string?> Waits { get; } = [];
@@ -30,7 +32,7 @@ internal sealed class JdbcSink : IErrantRecordReporter, IAsyncDisposable
             TaskNumber = 0,
             Errants = isTolerant ? sink : null,
             Time = TimeProvider.System,
-            Logger = NullLogger.Instance,
+            Logger = sink.Log,
             WaitsFor = sink.Waits.Add,
         };
         var all = new Dictionary<string, string>

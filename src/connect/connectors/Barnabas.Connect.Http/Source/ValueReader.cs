@@ -1,8 +1,10 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Http.Source;
@@ -12,7 +14,7 @@ internal sealed partial class ValueReader(HttpSourceConfig config)
 {
     private readonly Lock _gate = new();
     private readonly JsonConverter _maps = JsonConverter.WithoutSchemas();
-    private InferredSchema _schema = InferredSchema.Empty;
+    private Schema? _schema;
 
     /// <summary>Reads the records of a UTF-8 response. With <paramref name="above"/>, returns only those with a higher offset, in offset order.</summary>
     /// <param name="body">The response body.</param>
@@ -82,28 +84,24 @@ internal sealed partial class ValueReader(HttpSourceConfig config)
         config.Value switch
         {
             "TEXT" => new ExtractedRecord(Schema.String, json.GetRawText(), offset, JsonOf(json)),
-            "MAP" => new ExtractedRecord(
-                null,
-                _maps.ToConnectData("", ConnectHeaders.Empty, Encoding.UTF8.GetBytes(json.GetRawText())).Value,
-                offset,
-                JsonOf(json)
-            ),
+            "MAP" => new ExtractedRecord(null, ToPlainValue(json), offset, JsonOf(json)),
             _ => TakeStruct(json, offset),
         };
 
     private ExtractedRecord TakeStruct(JsonElement json, object? offset)
     {
         var schema = Infer(json);
-        return new ExtractedRecord(schema.Schema, schema.Read(json), offset, JsonOf(json));
+        return new ExtractedRecord(schema, StructReader.Read(json, schema), offset, JsonOf(json));
     }
 
     // One mistyped value must not change the types of other records.
-    private InferredSchema Infer(JsonElement json)
+    private Schema? Infer(JsonElement json)
     {
-        var conflicts = false;
-        var wider = _schema.With(json, ref conflicts);
-        return conflicts ? wider : _schema = wider;
+        var wider = SchemaInference.Widen(_schema, ToPlainValue(json), out var hasConflict);
+        return hasConflict ? wider : _schema = wider;
     }
+
+    private object? ToPlainValue(JsonElement json) => _maps.ToConnectData("", ConnectHeaders.Empty, JsonMarshal.GetRawUtf8Value(json).ToArray()).Value;
 
     private string JsonOf(JsonElement json) => config.Mode is OffsetMode.Chaining or OffsetMode.CursorPagination ? json.GetRawText() : "";
 

@@ -28,7 +28,7 @@ internal static class CopyEncoders
                 ("time", LogicalTypes.Time) => (rows, value, _) => rows.Int64(((DateTime)value - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond),
                 ("timestamp", LogicalTypes.Timestamp) => (rows, value, zone) => rows.Int64(Microseconds(Local((DateTime)value, zone))),
                 ("timestamptz", LogicalTypes.Timestamp) => (rows, value, _) => rows.Int64(Microseconds((DateTime)value)),
-                (_, AnyValue.Name or LogicalTypes.Decimal or LogicalTypes.Date or LogicalTypes.Time or LogicalTypes.Timestamp) => null,
+                (_, AnyValue.Name or AnyValue.NestedName or LogicalTypes.Decimal or LogicalTypes.Date or LogicalTypes.Time or LogicalTypes.Timestamp) => null,
                 _ => Plain(column.TypeName, schema.Type),
             };
 

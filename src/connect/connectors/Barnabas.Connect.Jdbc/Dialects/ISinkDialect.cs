@@ -12,6 +12,9 @@ public interface ISinkDialect
     /// </summary>
     internal bool NeedsEveryUpsert => false;
 
+    /// <summary>Returns which rows with and without a value for a column <see cref="WriteAsync"/> accepts together.</summary>
+    internal Omission OmissionOf(TableWrite write, TargetColumn column) => Omission.Unsupported;
+
     /// <summary>Formats a column or table name for DDL, according to <c>quote.sql.identifiers</c>.</summary>
     string Name(string identifier);
 

@@ -21,11 +21,26 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
     private const string KeyCollationQuery =
         "SELECT collation_name FROM information_schema.collations WHERE collation_name IN ('utf8mb4_nopad_bin', 'utf8mb4_0900_bin') ORDER BY 1 DESC";
 
+    private const string ChecksQuery = "SELECT check_clause FROM information_schema.check_constraints WHERE constraint_schema = {0} AND table_name = {1}";
+    private const string TriggersQuery =
+        "SELECT trigger_name FROM information_schema.triggers WHERE event_object_schema = {0} AND event_object_table = {1} "
+        + "AND event_manipulation = 'INSERT' AND action_timing = 'BEFORE'";
+
     private string? _keyCollation;
 
     public string PreciseTimestampType => "DATETIME(6)";
 
     bool ISinkDialect.NeedsEveryUpsert => true;
+
+    // ON DUPLICATE KEY UPDATE sees only the row that would be inserted, so it recognizes an absent value only if that is the only source of a null.
+    Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) =>
+        write.Mode switch
+        {
+            WriteMode.Update => Omission.Supported,
+            WriteMode.Insert when column.DefaultSql is not null => Omission.Supported,
+            WriteMode.Upsert when column.DefaultSql == "NULL" && !write.Table.ObservesAssignments => Omission.WithoutNulls,
+            _ => Omission.Unsupported,
+        };
 
     public string Name(string identifier) => MySqlText.Identifier(identifier);
 
@@ -37,7 +52,16 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         await MySqlSession.ExecuteAsync(connection, $"SET sql_mode = '{StrictMode}'", cancellationToken);
         var columns = await MySqlTableColumn.ReadAllAsync(connection, table, cancellationToken);
         if (columns.Count > 0)
-            return new TargetTable(MySqlText.Identifier(table), [.. columns.Select(TargetOf)]);
+        {
+            // MariaDB reports a JSON column as LONGTEXT.
+            var mayHideJson = connection.ServerVersion.Contains("MariaDB", StringComparison.Ordinal) && columns.Exists(column => column.TypeName == "longtext");
+            var checks = mayHideJson ? await QueryCatalogAsync(connection, ChecksQuery, table, cancellationToken) : [];
+            var targets = columns.Select(column => TargetOf(column, holdsJson: checks.Contains($"json_valid({MySqlText.Identifier(column.Name)})")));
+            return new TargetTable(MySqlText.Identifier(table), [.. targets])
+            {
+                ObservesAssignments = (await QueryCatalogAsync(connection, TriggersQuery, table, cancellationToken)).Count > 0,
+            };
+        }
         await using var command = connection.CreateCommand();
         command.CommandText = KeyCollationQuery;
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
@@ -47,7 +71,9 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     public async Task<TargetTable?> RefreshAsync(DbTransaction transaction, TableId table, TargetTable known, CancellationToken cancellationToken)
     {
-        var columns = (await MySqlTableColumn.ReadAllAsync(transaction.Connection!, table, cancellationToken)).ConvertAll(TargetOf);
+        var columns = (await MySqlTableColumn.ReadAllAsync(transaction.Connection!, table, cancellationToken)).ConvertAll(column =>
+            TargetOf(column, holdsJson: column.TypeName == "longtext" && known.Find(column.Name)?.HoldsJson == true)
+        );
         if (columns.Count == 0)
             return null;
         return columns.SequenceEqual(known.Columns) ? known : known with { Columns = columns };
@@ -149,14 +175,43 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         }
     }
 
+    private static async Task<List<string>> QueryCatalogAsync(DbConnection connection, string query, TableId table, CancellationToken cancellationToken)
+    {
+        await using var command = connection.CreateCommand();
+        command.CommandText = string.Format(
+            CultureInfo.InvariantCulture,
+            query,
+            table.Schema is null ? "DATABASE()" : Quoted(table.Schema),
+            Quoted(table.Name)
+        );
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        List<string> values = [];
+        while (await reader.ReadAsync(cancellationToken))
+            values.Add(MySqlText.Read(reader, 0));
+        return values;
+
+        static string Quoted(string name) => MySqlText.AppendLiteral(new StringBuilder(), name).ToString();
+    }
+
+    // The keyword DEFAULT differs from an omission for a generated key, and for an expression that refers to a column which is listed later.
+    private static string? DefaultSqlOf(MySqlTableColumn column) =>
+        column switch
+        {
+            { Default: null } => column is { IsNullable: true, Extra: "" } ? "NULL" : null,
+            _ => column.IsAutoIncrement || column.Default.Contains('`', StringComparison.Ordinal) ? null : "DEFAULT",
+        };
+
     private static bool HasVariableSize(Schema schema) =>
         schema.Type is SchemaType.String or SchemaType.Bytes && schema.Name != LogicalTypes.Decimal && MySqlTypeHints.ColumnTypeFor(schema) is null;
 
-    private static TargetColumn TargetOf(MySqlTableColumn column) =>
+    private static TargetColumn TargetOf(MySqlTableColumn column, bool holdsJson) =>
         new(column.Name, column.TypeName)
         {
             IsGenerated = column.IsGenerated,
             IsIdentity = column.IsAutoIncrement,
+            IsNotNull = !column.IsNullable,
+            HoldsJson = holdsJson,
+            DefaultSql = DefaultSqlOf(column),
             MaxLength = column.TypeName == "varchar" ? int.Parse(column.Sizes!, CultureInfo.InvariantCulture) : null,
             MaxBytes = column.TypeName == "binary" ? int.Parse(column.Sizes!, CultureInfo.InvariantCulture) : null,
             Cast = column.TypeName switch

@@ -67,8 +67,19 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
         var insert = $"INSERT INTO {write.Table.Name} ({string.Join(',', _written.Select(Name))}) VALUES ";
         if (write.Mode == WriteMode.Insert)
             return (insert, ",", "");
-        var assignments = _changed.Length > 0 ? _changed.Select(at => $"{Name(at)}=VALUES({Name(at)})") : _written.Select(at => $"{Name(at)}={Name(at)}");
+        var assignments = _changed.Length > 0 ? _changed.Select(UpsertAssignment) : _written.Select(at => $"{Name(at)}={Name(at)}");
         return (insert, ",", " ON DUPLICATE KEY UPDATE " + string.Join(',', assignments));
+    }
+
+    private string UpsertAssignment(int at) =>
+        _columns[at].IsSometimesAbsent ? $"{Name(at)}=IFNULL(VALUES({Name(at)}),{Name(at)})" : $"{Name(at)}=VALUES({Name(at)})";
+
+    private void AppendValue(StringBuilder sql, object?[] row, int at)
+    {
+        if (row[at] is Absent)
+            sql.Append(_columns[at].Target.DefaultSql);
+        else
+            values.Append(sql, row[at], _columns[at]);
     }
 
     private void AppendRow(StringBuilder sql, object?[] row)
@@ -77,7 +88,7 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
         {
             sql.Append('(');
             foreach (var at in _written)
-                values.Append(at == _written[0] ? sql : sql.Append(','), row[at], _columns[at]);
+                AppendValue(at == _written[0] ? sql : sql.Append(','), row, at);
             sql.Append(')');
             return;
         }
@@ -85,8 +96,12 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
         if (write.Mode == WriteMode.Update)
         {
             sql.Append("UPDATE ").Append(write.Table.Name).Append(" SET ");
+            var start = sql.Length;
             foreach (var at in _changed)
-                values.Append(sql.Append(at == _changed[0] ? "" : ",").Append(Name(at)).Append('='), row[at], write.Columns[at]);
+                if (row[at] is not Absent)
+                    AppendValue(sql.Append(sql.Length == start ? "" : ",").Append(Name(at)).Append('='), row, at);
+            if (sql.Length == start)
+                sql.Append(Name(0)).Append('=').Append(Name(0));
             sql.Append(" WHERE ");
         }
 

@@ -6,6 +6,9 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 /// <summary>A row of <c>SHOW COLUMNS</c>.</summary>
 internal sealed record MySqlTableColumn(string Name, string SqlType, bool IsNullable, bool IsPrimaryKey, string Extra)
 {
+    /// <summary>The default value or expression; null if there is none.</summary>
+    public string? Default { get; init; }
+
     /// <summary>The type without sizes and attributes, such as <c>decimal</c>.</summary>
     public string TypeName => SqlType.Split('(', ' ')[0];
 
@@ -28,7 +31,10 @@ internal sealed record MySqlTableColumn(string Name, string SqlType, bool IsNull
         {
             await using var reader = await command.ExecuteReaderAsync(cancellationToken);
             while (await reader.ReadAsync(cancellationToken))
-                columns.Add(new(Text(0), Text(1), IsNullable: Text(2) == "YES", IsPrimaryKey: Text(3) == "PRI", Extra: Text(5)));
+            {
+                var standard = await reader.IsDBNullAsync(4, cancellationToken) ? null : Text(4);
+                columns.Add(new(Text(0), Text(1), IsNullable: Text(2) == "YES", IsPrimaryKey: Text(3) == "PRI", Extra: Text(5)) { Default = standard });
+            }
             return columns;
 
             string Text(int column) => MySqlText.Read(reader, column);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 

@@ -9,9 +9,26 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
 {
     private const string TypesQuery = $"select {Types} from pg_class c where c.oid = to_regclass($1)";
 
-    private const string Types = """
-        (select string_agg(concat_ws(':', t.attname, t.atttypid, t.atttypmod, t.attcollation, t.atthasdef), ',' order by t.attnum)
-         from pg_attribute t where t.attrelid = c.oid and t.attnum > 0 and not t.attisdropped) || c.relhasrules
+    private const string Types = $"""
+        (select string_agg(concat_ws(':', t.attname, t.atttypid, t.atttypmod, t.attcollation, t.attnotnull,
+                    (select md5(d.adbin::text) from pg_attrdef d where d.adrelid = c.oid and d.adnum = t.attnum)), ',' order by t.attnum)
+         from pg_attribute t where t.attrelid = c.oid and t.attnum > 0 and not t.attisdropped) || c.relhasrules || {ObservesAssignments}
+        """;
+
+    // The trigger types are BEFORE INSERT FOR EACH ROW, which can change the key, and UPDATE OF.
+    private const string ObservesAssignments = """
+        (c.relkind not in ('r', 'p') or c.relhasrules
+         or exists (select from pg_trigger g where g.tgrelid = c.oid and not g.tgisinternal and (g.tgtype & 7 = 7 or g.tgattr::text <> '')))
+        """;
+
+    // A default that refers to a function or a sequence is not repeated in statements, because naming it can need further privileges.
+    private const string DefaultSql = """
+        case when c.relkind not in ('r', 'p') or c.relhasrules or coalesce(to_jsonb(a) ->> 'attidentity', '') <> '' then null
+             when a.atthasdef then (
+                 select pg_get_expr(d.adbin, d.adrelid) from pg_attrdef d
+                 where d.adrelid = c.oid and d.adnum = a.attnum and not exists (
+                     select from pg_depend p where p.classid = 'pg_attrdef'::regclass and p.objid = d.oid and p.refobjid not in (c.oid, b.oid)))
+             when (select t.typdefault is null from pg_type t where t.oid = a.atttypid) then 'NULL' end
         """;
 
     // A domain resolves to its base type. Casts include type modifiers that round (digits, fractional seconds), so that keys are compared as stored. They omit
@@ -26,7 +43,8 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                             else quote_ident(bn.nspname) || '.' || quote_ident(b.typname) end,
                case when k.collname <> 'default' then ' collate ' || quote_ident(kn.nspname) || '.' || quote_ident(k.collname) else '' end,
                coalesce(to_jsonb(a) ->> 'attgenerated', '') <> '', coalesce(to_jsonb(a) ->> 'attidentity', '') = 'a',
-               {Types}, a.attnotnull and not a.atthasdef and coalesce(to_jsonb(a) ->> 'attidentity', '') = ''
+               {Types}, a.attnotnull and not a.atthasdef and coalesce(to_jsonb(a) ->> 'attidentity', '') = '',
+               a.attnotnull, {DefaultSql}, {ObservesAssignments}
         from pg_class c
         join pg_namespace n on n.oid = c.relnamespace
         join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
@@ -45,6 +63,8 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
         order by a.attnum
         """;
 
+    Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) => write.OmissionWithFlags(column);
+
     public string Name(string identifier) => Quoted(isQuoting ? identifier : Folded(identifier));
 
     public async Task<TargetTable?> FindAsync(DbConnection connection, TableId table, CancellationToken cancellationToken)
@@ -61,6 +81,7 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                 IsView = reader.GetBoolean(1),
                 TakesBulk = reader.GetBoolean(2),
                 Types = reader.GetString(10),
+                ObservesAssignments = reader.GetBoolean(14),
             };
             columns.Add(
                 new TargetColumn(reader.GetString(3), reader.GetString(4))
@@ -70,6 +91,8 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                     IsGenerated = reader.GetBoolean(8),
                     IsIdentity = reader.GetBoolean(9),
                     IsRequired = reader.GetBoolean(11),
+                    IsNotNull = reader.GetBoolean(12),
+                    DefaultSql = await reader.IsDBNullAsync(13, cancellationToken) ? null : reader.GetString(13),
                 }
             );
         }

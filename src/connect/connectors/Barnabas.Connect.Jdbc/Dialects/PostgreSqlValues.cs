@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 

@@ -1,12 +1,15 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>The sink dialect for SQLite, in which even quoted identifiers are case-insensitive.</summary>
-internal sealed class SqliteSink(TimeZoneInfo zone) : ISinkDialect
+internal sealed partial class SqliteSink(TimeZoneInfo zone) : ISinkDialect
 {
+    Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) => write.OmissionWithFlags(column);
+
     public string Name(string identifier) => Quoted(identifier);
 
     // These are the only schemas, so any other dot is part of the table name.
@@ -16,8 +19,9 @@ internal sealed class SqliteSink(TimeZoneInfo zone) : ISinkDialect
     {
         await using var command = connection.CreateCommand();
         command.CommandText =
-            "select name, type, hidden, exists(select 1 from pragma_table_list($table) where type = 'view') from pragma_table_xinfo($table, "
-            + "$schema) where hidden <> 1";
+            "select name, type, hidden, exists(select 1 from pragma_table_list($table) where type = 'view'), \"notnull\", dflt_value, "
+            + "exists(select 1 from sqlite_master where type = 'trigger' and tbl_name = $table collate nocase) "
+            + "from pragma_table_xinfo($table, $schema) where hidden <> 1";
         Add(command, "$table", table.Name);
         Add(command, "$schema", (object?)table.Schema ?? DBNull.Value);
         TargetTable? found = null;
@@ -28,8 +32,17 @@ internal sealed class SqliteSink(TimeZoneInfo zone) : ISinkDialect
             found ??= new TargetTable(table.Schema is null ? Name(table.Name) : $"{Name(table.Schema)}.{Name(table.Name)}", columns)
             {
                 IsView = reader.GetBoolean(3),
+                ObservesAssignments = reader.GetBoolean(6),
             };
-            columns.Add(new TargetColumn(reader.GetString(0), reader.GetString(1).ToUpperInvariant()) { IsGenerated = reader.GetInt64(2) > 1 });
+            var standard = await reader.IsDBNullAsync(5, cancellationToken) ? "NULL" : reader.GetString(5);
+            columns.Add(
+                new TargetColumn(reader.GetString(0), reader.GetString(1).ToUpperInvariant())
+                {
+                    IsGenerated = reader.GetInt64(2) > 1,
+                    IsNotNull = reader.GetBoolean(4),
+                    DefaultSql = PlainDefault().IsMatch(standard) ? standard : null,
+                }
+            );
         }
 
         return found;
@@ -38,7 +51,7 @@ internal sealed class SqliteSink(TimeZoneInfo zone) : ISinkDialect
     public async Task<TargetTable?> RefreshAsync(DbTransaction transaction, TableId table, TargetTable known, CancellationToken cancellationToken)
     {
         var current = await FindAsync(transaction.Connection!, table, cancellationToken);
-        return current is not null && current.Columns.SequenceEqual(known.Columns) ? known : current;
+        return current?.ObservesAssignments == known.ObservesAssignments && current.Columns.SequenceEqual(known.Columns) ? known : current;
     }
 
     public string? TypeFor(Schema schema) => SqliteColumnTypes.TypeFor(schema);
@@ -66,4 +79,8 @@ internal sealed class SqliteSink(TimeZoneInfo zone) : ISinkDialect
         parameter.Value = value;
         command.Parameters.Add(parameter);
     }
+
+    // In a default, but not in other expressions, an identifier is a string.
+    [GeneratedRegex(@"^(NULL|TRUE|FALSE|CURRENT_(DATE|TIME|TIMESTAMP)|[-+]?[0-9.]+|'([^']|'')*')\z", RegexOptions.IgnoreCase)]
+    private static partial Regex PlainDefault();
 }

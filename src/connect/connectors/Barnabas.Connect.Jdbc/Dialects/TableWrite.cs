@@ -29,13 +29,26 @@ public sealed record TableWrite(TargetTable Table, WriteMode Mode, IReadOnlyList
     public IReadOnlyList<WriteColumn> Columns { get; } = [.. Keys, .. Values];
 
     /// <summary>
-    /// Whether this write is still valid for a newer definition of the table: the name, the bulk insert support and the written columns are unchanged.
+    /// Whether this write is still valid for a newer definition of the table: the name, bulk insert support, triggers and written columns are unchanged.
     /// </summary>
     internal bool IsValidFor(TargetTable current) =>
-        current.Name == Table.Name && current.TakesBulk == Table.TakesBulk && Columns.All(column => current.Columns.Contains(column.Target));
+        current.Name == Table.Name
+        && current.TakesBulk == Table.TakesBulk
+        && current.ObservesAssignments == Table.ObservesAssignments
+        && Columns.All(column => current.Columns.Contains(column.Target));
+
+    /// <summary>The result of <see cref="ISinkDialect.OmissionOf"/> for a dialect whose statements can test a flag for each row and column.</summary>
+    internal Omission OmissionWithFlags(TargetColumn column) =>
+        (Mode == WriteMode.Update || column.DefaultSql is not null) && (Mode == WriteMode.Insert || !Table.ObservesAssignments)
+            ? Omission.Supported
+            : Omission.Unsupported;
 }
 
 /// <summary>A column that is written.</summary>
 /// <param name="Target">The column.</param>
 /// <param name="Schema">The schema of its values.</param>
-public sealed record WriteColumn(TargetColumn Target, Schema Schema);
+public sealed record WriteColumn(TargetColumn Target, Schema Schema)
+{
+    /// <summary>Whether some rows have <see cref="Absent"/> as its value.</summary>
+    internal bool IsSometimesAbsent { get; init; }
+}

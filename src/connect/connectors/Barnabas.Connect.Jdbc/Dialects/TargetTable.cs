@@ -14,6 +14,9 @@ public sealed record TargetTable(string Name, IReadOnlyList<TargetColumn> Column
     /// <summary>A fingerprint of the column types, used to detect changes; empty if not needed.</summary>
     public string Types { get; init; } = "";
 
+    /// <summary>Whether a trigger, rule or view may distinguish a column that an upsert or update omits from one that it sets to its current value.</summary>
+    internal bool ObservesAssignments { get; init; }
+
     /// <summary>Finds the column for a field by exact name, or else by a unique case-insensitive match.</summary>
     public TargetColumn? Find(string name)
     {
@@ -52,6 +55,15 @@ public sealed record TargetColumn(string Name, string TypeName)
 
     /// <summary>Whether the column is known to be NOT NULL without a default.</summary>
     internal bool IsRequired { get; init; }
+
+    /// <summary>Whether the column is known to reject null.</summary>
+    internal bool IsNotNull { get; init; }
+
+    /// <summary>Whether it is a text column that accepts only JSON, as MariaDB's JSON type is.</summary>
+    internal bool HoldsJson { get; init; }
+
+    /// <summary>The SQL expression that has the same effect in an insert as omitting the column, such as <c>NULL</c>; null if none is known.</summary>
+    internal string? DefaultSql { get; init; }
 
     /// <summary>The maximum number of characters, if the dialect has to enforce it.</summary>
     internal int? MaxLength { get; init; }

@@ -1,7 +1,9 @@
+using System.Text;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
@@ -24,7 +26,10 @@ public enum PrimaryKeyMode
 /// <summary>The sink's configuration.</summary>
 internal sealed class JdbcSinkConfig
 {
-    public static readonly ConfigDef Definition = ConnectionKeys.Define().DefineTable(typeof(JdbcSinkConfig).Assembly, "sink.txt");
+    public static readonly ConfigDef Definition = PlainJsonOptions.Define(ConnectionKeys.Define().DefineTable(typeof(JdbcSinkConfig).Assembly, "sink.txt"));
+
+    // PostgreSQL's limit, which is the lowest of the built-in databases.
+    private const int MaxNameBytes = 63;
 
     public JdbcSinkConfig(IReadOnlyDictionary<string, string> configs)
         : this(Definition.Parse(configs))
@@ -42,6 +47,9 @@ internal sealed class JdbcSinkConfig
         Fields = Values.GetList("fields.whitelist").ToHashSet();
         Times = Values.GetList("timestamp.fields.list").ToHashSet();
         Deletes = Values.GetBoolean("delete.enabled");
+        Json = PlainJsonOptions.Of(Values);
+        var listed = EpochUnit.Of(Values, "timestamp.precision.mode");
+        ListedUnit = !listed.IsExplicit && Json.Unit.IsExplicit ? Json.Unit : listed;
     }
 
     public ConfigValues Values { get; }
@@ -60,6 +68,35 @@ internal sealed class JdbcSinkConfig
     /// <summary>Whether a tombstone deletes the row with its key.</summary>
     public bool Deletes { get; }
 
+    public PlainJsonOptions Json { get; }
+
+    /// <summary>The unit of the fields in <see cref="Times"/>.</summary>
+    public EpochUnit ListedUnit { get; }
+
+    public TimeZoneInfo Zone => field ??= JavaTimeZones.Parse("db.timezone", Values.GetString("db.timezone"));
+
+    /// <summary>Whether a field of the record's key or value belongs to the primary key, if it is written.</summary>
+    public bool IsKeyField(string name, bool isInKey) =>
+        isInKey || (KeyMode == PrimaryKeyMode.RecordValue && (KeyFields.Count == 0 || KeyFields.Contains(name)));
+
+    /// <summary>Whether the settings select a field of the record's key or value.</summary>
+    public bool IsWritten(string name, bool isInKey) =>
+        IsKeyField(name, isInKey) ? KeyFields.Count == 0 || KeyFields.Contains(name) : Fields.Count == 0 || Fields.Contains(name);
+
+    /// <summary>Whether a field belongs in the overflow column, because it has no column of its own and will not get one.</summary>
+    /// <param name="name">The field's name.</param>
+    /// <param name="table">The table; null if it has yet to be created.</param>
+    public bool Overflows(string name, TargetTable? table)
+    {
+        if (Json.OverflowColumn is null)
+            return false;
+        if (name.Equals(Json.OverflowColumn, StringComparison.OrdinalIgnoreCase))
+            return true;
+        var isValidName = name is [.., not ' '] && Encoding.UTF8.GetByteCount(name) <= MaxNameBytes && !name.Contains('\0', StringComparison.Ordinal);
+        var mayExtend = table is null || (Values.GetBoolean("auto.evolve") && table is { IsView: false, Columns.Count: < SchemaInference.MaxColumns });
+        return table?.Find(name) is null && !(isValidName && mayExtend);
+    }
+
     /// <summary>Returns the conflicts between settings, each with the key to report it on.</summary>
     /// <exception cref="ConfigException">An individual value is invalid.</exception>
     public static IEnumerable<(string Key, string Error)> Conflicts(IReadOnlyDictionary<string, string> configs) =>
@@ -76,6 +113,8 @@ internal sealed class JdbcSinkConfig
 
         if (Mode != WriteMode.Insert && KeyMode == PrimaryKeyMode.None)
             yield return ("pk.mode", $"insert.mode={Values.GetString("insert.mode")} needs a primary key: set pk.mode to record_key, record_value or kafka");
+        if (KeyFields.Contains(Json.OverflowColumn, StringComparer.OrdinalIgnoreCase))
+            yield return (PlainJsonOptions.OverflowKey, $"{PlainJsonOptions.OverflowKey} must not be one of pk.fields");
         if (KeyMode == PrimaryKeyMode.Kafka && KeyFields.Count is not (0 or 3))
             yield return (
                 "pk.fields",

@@ -1,7 +1,8 @@
 using System.Data.Common;
-using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 using Microsoft.Extensions.Logging;
 
@@ -32,8 +33,8 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     private const int MaxForeignKeyPasses = 20;
 
     private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), RowPlan> _plans = [];
-    private readonly HashSet<(TableId Table, string Column)> _roundingColumns = [];
-    private readonly TimeZoneInfo _zone = JavaTimeZones.Parse("db.timezone", config.Values.GetString("db.timezone"));
+    private readonly Dictionary<string, TableId> _tables = [];
+    private readonly RoundingWarnings _warnings = new(logger);
     private readonly UnchangedValue _unchanged = new(config.Values.GetString(UnchangedValue.Key));
     private readonly RowBlame _blame = new();
     private readonly SchemalessRecords _schemaless = new(config);
@@ -93,6 +94,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     public void ClearCache()
     {
         _plans.Clear();
+        _schemaless.ClearCache();
         _structure.ClearCache();
     }
 
@@ -149,7 +151,10 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
                 var constrained = row.Plan.Write!.Mode == WriteMode.Delete ? [] : await constraints.ColumnsOfAsync(failure.Error, cancellationToken);
                 var isOutlier = accepted.IsOutlier(row, await constraints.PartitionKeyOfAsync(failure.Error, cancellationToken));
                 var widens = config.Values.GetBoolean("auto.evolve");
-                if (!isOutlier && _blame.FindTableFault(row, failure.Error, accepted.Contains(row.Plan.Table), constrained, widens) is { } fault)
+                if (
+                    !isOutlier
+                    && _blame.FindTableFault(row.WithoutAbsentColumns(), failure.Error, accepted.Contains(row.Plan.Table), constrained, widens) is { } fault
+                )
                     throw new MissingTargetException(
                         $"Table {row.Plan.Table} rejects the {RecordCheck.Place(row.Record)}: {WriteFailures.Describe(failure.Error).TrimEnd('.')}. {fault}"
                     )
@@ -161,12 +166,17 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
                 var later = isRetried ? rows.FindIndex(index + 1, other => !failures.ContainsKey(other.Record) && HasSameKey(row, other)) : -1;
                 if (isRetried && later < 0)
                     retried.Add(row);
-                else if (!isRetried || (rows[later].Plan != row.Plan && rows[later].Plan.Write!.Mode != WriteMode.Delete))
-                    refuse(failure with { IsOvertaken = later >= 0 });
+                else if (!isRetried || (!rows[later].Covers(row) && rows[later].Plan.Write!.Mode != WriteMode.Delete))
+                    refuse(failure with { Error = WithAdvice(row, failure.Error), IsOvertaken = later >= 0 });
             }
             rows = retried;
         }
     }
+
+    private static Exception WithAdvice(Row row, Exception error) =>
+        row.Plan is { IsSchemaless: true, Shape.HasOverflow: false } && OverflowSearch.IsInvalidValue(error)
+            ? new DataException($"{WriteFailures.Describe(error).TrimEnd('.')}. {PlainJsonOptions.OverflowAdvice}", error)
+            : error;
 
     private static bool HasSameKey(Row row, Row other) =>
         row.Plan.Table == other.Plan.Table
@@ -177,31 +187,40 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     // Bisects a rejected batch down to single rows, so that the valid rows need few statements.
     private async Task WriteValidRowsAsync(DbTransaction transaction, List<Row> rows, Action<RejectedRecord> refuse, CancellationToken cancellationToken)
     {
-        if (rows.Count == 0)
+        if (rows.Count == 0 || await TryFlushAsync(transaction, rows, keeps: true, cancellationToken) is not { } refusal)
             return;
+        if (rows.Count > 1)
+        {
+            await WriteValidRowsAsync(transaction, rows[..(rows.Count / 2)], refuse, cancellationToken);
+            await WriteValidRowsAsync(transaction, rows[(rows.Count / 2)..], refuse, cancellationToken);
+            return;
+        }
+
+        var repaired = OverflowSearch.IsInvalidValue(refusal)
+            ? await OverflowSearch.RepairAsync(rows[0], row => TryFlushAsync(transaction, [row], keeps: false, cancellationToken))
+            : null;
+        if ((repaired is null ? refusal : await TryFlushAsync(transaction, [repaired.Value], keeps: true, cancellationToken)) is { } error)
+            refuse(new RejectedRecord(rows[0].Record, error));
+    }
+
+    // Returns the error if the database rejects a row. The rows stay written only if it does not, and if they are to be kept.
+    private async Task<Exception?> TryFlushAsync(DbTransaction transaction, List<Row> rows, bool keeps, CancellationToken cancellationToken)
+    {
         await ExecuteAsync(transaction, "savepoint sift", cancellationToken);
-        Exception refusal;
+        Exception? refusal = null;
         try
         {
             await FlushAsync(transaction, rows, inBulk: false, cancellationToken);
-            await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
-            return;
         }
         catch (Exception error) when (WriteFailures.IsRowRejection(error))
         {
             refusal = error;
         }
 
-        await ExecuteAsync(transaction, "rollback to savepoint sift", cancellationToken);
+        if (refusal is not null || !keeps)
+            await ExecuteAsync(transaction, "rollback to savepoint sift", cancellationToken);
         await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
-        if (rows.Count == 1)
-        {
-            refuse(new RejectedRecord(rows[0].Record, refusal));
-            return;
-        }
-
-        await WriteValidRowsAsync(transaction, rows[..(rows.Count / 2)], refuse, cancellationToken);
-        await WriteValidRowsAsync(transaction, rows[(rows.Count / 2)..], refuse, cancellationToken);
+        return refusal;
     }
 
     // Npgsql's savepoint methods block the calling thread, so savepoints are sent as commands.
@@ -258,7 +277,9 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             if (ReferenceEquals(current, write.Table))
                 continue;
             ClearCache();
-            if (current is null || !write.IsValidFor(current))
+            // A field may have gone to the overflow column although it now has its own.
+            var mayHaveOverflowed = plan.Shape.HasOverflow && !config.Values.GetBoolean("auto.evolve") && current?.Columns.Count > write.Table.Columns.Count;
+            if (current is null || mayHaveOverflowed || !write.IsValidFor(current))
                 throw new TableChangedException(plan.Table);
         }
     }
@@ -318,24 +339,11 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         if (full.PartialPlans.TryGetValue(key, out var known))
             return known;
         var needsRow = omitted.Exists(index => write.Values[index] is { Target.IsRequired: true } or { Schema.IsOptional: false });
-        var partial = new TableWrite(
-            write.Table,
-            needsRow ? WriteMode.Update : write.Mode,
-            write.Keys,
-            [.. write.Values.Where((_, index) => !omitted.Contains(index))]
-        );
-        var shape = full.Shape.Without(omitted.ConvertAll(index => fields[index]));
+        var partial = full.Without(omitted, needsRow ? WriteMode.Update : write.Mode);
         if (full.PartialPlans.Count >= MaxCachedPlans)
             full.PartialPlans.Clear();
-        return full.PartialPlans[key] = NewPlan(full.Table, shape, partial is { Mode: WriteMode.Update, Values: [] } ? null : partial, isPartial: true);
+        return full.PartialPlans[key] = partial.Write is { Mode: WriteMode.Update, Values: [] } ? partial.WithoutWrite() : partial;
     }
-
-    private RowPlan NewPlan(TableId table, RowShape shape, TableWrite? write, bool isPartial) =>
-        new(table, shape, write, dialect is SqliteSink, _zone, column =>
-        {
-            if (_roundingColumns.Add((table, column.Name)))
-                JdbcLogMessages.ColumnRounds(logger, column.TypeName, column.Name, table.ToString());
-        }) { IsPartial = isPartial };
 
     private async ValueTask<SinkRecord> WithSchemasAsync(
         DbConnection connection,
@@ -344,12 +352,16 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         CancellationToken cancellationToken
     )
     {
-        var table = TableOf(record);
-        var typed = _schemaless.WithSchemas(record, await _structure.ColumnNamesAsync(connection, table, cancellationToken), batch, out var hasNewColumns);
-        if (!hasNewColumns)
+        var id = TableOf(record);
+        var table = await _structure.DefinitionOfAsync(connection, id, cancellationToken);
+        if (table is not null && _schemaless.WithSchemas(record, table) is { } typed)
             return typed;
-        await PlanOfAsync(connection, typed, cancellationToken);
-        return _schemaless.WithSchemas(record, await _structure.ColumnNamesAsync(connection, table, cancellationToken), batch, out _);
+        var described = _schemaless.DescribeNewColumns(record, table, batch);
+        await PlanOfAsync(connection, described, cancellationToken);
+
+        // A tombstone creates no table.
+        table = await _structure.DefinitionOfAsync(connection, id, cancellationToken);
+        return table is null ? described : _schemaless.WithSchemas(record, table) ?? throw new TableChangedException(id);
     }
 
     // Creates the table and the columns that are missing.
@@ -359,16 +371,35 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         var key = (record.Topic, record.KeySchema, record.ValueSchema, record.Value is null);
         if (_plans.TryGetValue(key, out var plan))
             return plan;
-        var (table, shape) = (TableOf(record), RowShape.Of(record, config));
-        var write = await _structure.EnsureAsync(connection, table, record.Value is null ? WriteMode.Delete : config.Mode, shape, cancellationToken);
-        plan = NewPlan(table, shape, write, isPartial: false);
+        try
+        {
+            var table = TableOf(record);
+            var definition = config.Json.OverflowColumn is null ? null : await _structure.DefinitionOfAsync(connection, table, cancellationToken);
+            var shape = RowShape.Of(record, config, definition);
+            var write = await _structure.EnsureAsync(connection, table, record.Value is null ? WriteMode.Delete : config.Mode, shape, cancellationToken);
+            plan = new RowPlan(table, shape, write, dialect, config, _warnings);
+        }
+        catch (ConnectException)
+        {
+            _schemaless.ClearCache();
+            throw;
+        }
+
         _blame.Observe(plan);
         if (_plans.Count >= MaxCachedPlans)
             _plans.Clear();
         // Do not cache a missing table, because it may be created later.
-        return write is null ? plan : _plans[key] = plan;
+        return plan.Write is null ? plan : _plans[key] = plan;
     }
 
-    private TableId TableOf(SinkRecord record) =>
-        dialect.TableOf(config.Values.GetString("table.name.format").Replace("${topic}", record.Topic, StringComparison.Ordinal));
+    private TableId TableOf(SinkRecord record)
+    {
+        if (_tables.TryGetValue(record.Topic, out var known))
+            return known;
+        if (_tables.Count >= MaxCachedPlans)
+            _tables.Clear();
+        return _tables[record.Topic] = dialect.TableOf(
+            config.Values.GetString("table.name.format").Replace("${topic}", record.Topic, StringComparison.Ordinal)
+        );
+    }
 }

@@ -6,12 +6,19 @@ using Barnabas.Connect.Jdbc.Dialects;
 namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>
-/// The rows of one write. A statement may change a row only once, so only the last row of each key is kept unless the dialect needs them all. If that
+/// The rows of one write. A statement may change a row only once, so a row replaces the earlier ones of its key unless the dialect needs them all. If that
 /// violates a constraint, <see cref="RecordWriter"/> writes the rows again in smaller parts.
 /// </summary>
 internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write)
 {
     private readonly bool _deduplicates = write.Mode != WriteMode.Insert && !(write.Mode == WriteMode.Upsert && dialect.NeedsEveryUpsert);
+
+    // Merging moves older values past the rows in between, whose keys the database may consider equal. That is safe only if it would reject the statement.
+    private readonly bool _merges =
+        dialect is PostgreSqlSink
+        && write.Mode == WriteMode.Upsert
+        && write.Values.All(column => dialect.OmissionOf(write, column.Target) == Omission.Supported);
+
     private readonly List<object?[]?> _rows = [];
     private readonly Dictionary<RowKey, int> _byKey = [];
 
@@ -25,16 +32,29 @@ internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write)
         {
             // Append the newer row instead of replacing in place, because the database may consider other keys in between equal.
             ref var at = ref CollectionsMarshal.GetValueRefOrAddDefault(_byKey, new RowKey(row, write.Keys.Count), out var isKnown);
-            if (isKnown)
-                _rows[at] = null;
+            if (isKnown && Merge(_rows[at]!, row) is var merged && (merged == row || _merges))
+                (row, _rows[at]) = (merged, null);
             at = _rows.Count;
         }
 
         _rows.Add(row);
     }
 
-    public Task FlushAsync(DbTransaction transaction, CancellationToken cancellationToken) =>
-        dialect.WriteAsync(transaction, write, (_deduplicates ? _rows.FindAll(row => row is not null) : _rows)!, cancellationToken);
+    public async Task FlushAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    {
+        foreach (var (run, rows) in RowRuns.Split(dialect, write, (_deduplicates ? _rows.FindAll(row => row is not null) : _rows)!))
+            await dialect.WriteAsync(transaction, run, rows, cancellationToken);
+    }
+
+    // A field that the newer row lacks keeps the older value. The rows must not change, because they are written again after an error.
+    private static object?[] Merge(object?[] older, object?[] newer)
+    {
+        object?[]? merged = null;
+        for (var i = 0; i < newer.Length; i++)
+            if (newer[i] is Absent && older[i] is not Absent)
+                (merged ??= [.. newer])[i] = older[i];
+        return merged ?? newer;
+    }
 
     private readonly struct RowKey(object?[] row, int count) : IEquatable<RowKey>
     {

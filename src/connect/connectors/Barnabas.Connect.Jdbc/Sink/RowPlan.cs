@@ -1,22 +1,46 @@
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
-/// <summary>A record with the values of its row.</summary>
-internal readonly record struct Row(SinkRecord Record, RowPlan Plan, object?[] Values);
+/// <summary>A record with the values of its row. A value is <see cref="Absent"/> if the plan has a column for which the record has no field.</summary>
+internal readonly record struct Row(SinkRecord Record, RowPlan Plan, object?[] Values)
+{
+    /// <summary>Returns the row with a plan that has only the record's own columns.</summary>
+    public Row WithoutAbsentColumns()
+    {
+        var (values, keys) = (Values, Plan.Shape.Keys.Count);
+        List<int> absent = [.. Enumerable.Range(0, values.Length - keys).Where(index => values[keys + index] is Absent)];
+        return absent.Count == 0 ? this : new Row(Record, Plan.Without(absent, Plan.Write!.Mode), Array.FindAll(values, value => value is not Absent));
+    }
+
+    /// <summary>Whether this row sets every column that another row sets.</summary>
+    public bool Covers(Row other) => Plan == other.Plan && Values.Zip(other.Values).All(pair => pair.First is not Absent || pair.Second is Absent);
+
+    /// <summary>Returns a copy in which some columns are null, and the overflow column has their values.</summary>
+    public Row WithOverflow(IEnumerable<int> columns)
+    {
+        object?[] values = [.. Values];
+        foreach (var column in columns)
+            Plan.MoveToOverflow(values, column);
+        return this with { Values = values };
+    }
+}
 
 /// <summary>The mapping to a table, shared by records of the same shape.</summary>
 /// <param name="table">The table.</param>
 /// <param name="shape">The fields.</param>
 /// <param name="write">The write; null for a delete from a table that does not exist, or for an update of no column.</param>
-/// <param name="isSqlite">Whether SQLite's type affinity applies.</param>
-/// <param name="zone">The time zone of text without a UTC offset.</param>
-/// <param name="rounded">Receives the column, once, if it rounds a value that has a schema and is not a key.</param>
-internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, bool isSqlite, TimeZoneInfo zone, Action<TargetColumn> rounded)
+/// <param name="dialect">The database.</param>
+/// <param name="config">The sink's configuration.</param>
+/// <param name="warnings">Receives the columns that round a value.</param>
+internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, ISinkDialect dialect, JdbcSinkConfig config, RoundingWarnings warnings)
 {
-    private readonly Func<object, bool>?[] _tests = [.. write?.Columns.Select(column => ColumnPrecision.TestFor(column, isSqlite)) ?? []];
+    private readonly int _overflow = write?.Columns.Count - 1 is int last && shape.HasOverflow ? last : -1;
+    private ColumnRule?[]? _rules;
+    private string? _tableName;
 
     public TableId Table => table;
 
@@ -27,13 +51,36 @@ internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, 
     public RowShape Shape => shape;
 
     /// <summary>Whether the plan omits columns that one record leaves unchanged.</summary>
-    public bool IsPartial { get; init; }
+    public bool IsPartial { get; private init; }
 
     /// <summary>The plans for records with unchanged columns, by the positions of those columns.</summary>
     public Dictionary<string, RowPlan> PartialPlans => field ??= [];
 
+    /// <summary>Returns the plan without some of the shape's values.</summary>
+    public RowPlan Without(List<int> omitted, WriteMode mode)
+    {
+        var partial = new TableWrite(write!.Table, mode, write.Keys, [.. write.Values.Where((_, index) => omitted.BinarySearch(index) < 0)]);
+        var fields = shape.Without(omitted.ConvertAll(index => shape.Values[index]));
+        return new(table, fields, partial, dialect, config, warnings) { IsPartial = true };
+    }
+
+    /// <summary>Returns the plan of a record that changes nothing.</summary>
+    public RowPlan WithoutWrite() => new(table, shape, null, dialect, config, warnings) { IsPartial = true };
+
+    /// <summary>Whether a column's value can be replaced with null and kept in the overflow column.</summary>
+    public bool CanOverflow(int column) => column >= shape.Keys.Count && column < _overflow && !write!.Columns[column].Target.IsNotNull;
+
+    /// <summary>Replaces the overflow object instead of changing it, because copies of the row share it.</summary>
+    public void MoveToOverflow(object?[] values, int column)
+    {
+        var overflow = new OrderedDictionary<object, object?>((IEnumerable<KeyValuePair<object, object?>>?)values[_overflow] ?? []);
+        var schema = write!.Columns[column].Schema;
+        overflow[shape[column].Name] = schema.Name is null or AnyValue.Name ? values[column] : new SchemaAndValue(schema, values[column]);
+        (values[_overflow], values[column]) = (overflow, null);
+    }
+
     /// <summary>Reads the values of a row. Returns null if the record marks a column as unchanged, so that it needs a partial plan.</summary>
-    /// <exception cref="DataException">A column would round a schemaless value, or a key that could then match another row.</exception>
+    /// <exception cref="DataException">A value does not fit its column, or a column would round a key, which could then match another row.</exception>
     public object?[]? Read(SinkRecord record, UnchangedValue unchanged)
     {
         var values = shape.Read(record);
@@ -43,26 +90,59 @@ internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, 
                 if (unchanged.Matches(value))
                     return null;
         }
-        for (var i = 0; i < _tests.Length; i++)
+        _rules ??= [.. write?.Columns.Select((column, index) => ColumnRule.For(column, shape[index].IsListedTime, dialect, config)) ?? []];
+        for (var i = 0; i < _rules.Length; i++)
         {
-            if ((_tests[i] is null && !shape.IsSchemaless) || values[i] is not { } value)
+            if (_rules[i] is not { } rule || values[i] is not { } value || value is Absent)
                 continue;
-            var (target, schema) = write!.Columns[i];
-            var isKey = i < write.Keys.Count && write.Mode != WriteMode.Insert;
-            if (schema.Name == AnyValue.Name && !isSqlite && target.TypeName is "numeric" or "decimal" && RoundedNumbers.FindExact(value) is { } exact)
-                value = exact;
-            if (_tests[i]?.Invoke(value) == false)
-            {
-                if (isKey || shape.IsSchemaless)
-                    throw new DataException(
-                        $"The {target.TypeName} column {target.Name} of {table} cannot hold the {(isKey ? "key" : "value")} exactly. Widen the column."
-                    );
-                _tests[i] = null;
-                rounded(target);
-            }
-            if (schema.Name == AnyValue.Name)
-                values[i] = ColumnPrecision.Adapt(value, target, isSqlite, zone);
+            var fit = Apply(rule, i, ref value);
+            if (fit == Fit.Mismatch && CanOverflow(i))
+                MoveToOverflow(values, i);
+            else if (fit == Fit.Mismatch)
+                throw Mismatch(i);
+            else
+                values[i] = value;
+            if (fit == Fit.Rounded)
+                AcceptRounding(i);
         }
         return values;
     }
+
+    private Fit Apply(ColumnRule rule, int column, ref object value)
+    {
+        try
+        {
+            return rule.Apply(ref value);
+        }
+        catch (DataException error)
+        {
+            throw new DataException($"The field {shape[column].Name} does not fit {Describe(column)}. {error.Message}", error);
+        }
+    }
+
+    private void AcceptRounding(int column)
+    {
+        var (target, schema) = write!.Columns[column];
+        if (column < write.Keys.Count && (write.Mode != WriteMode.Insert || schema.Name == AnyValue.Name))
+        {
+            throw new DataException(
+                $"The {target.TypeName} column {target.Name} of {table} cannot hold the key exactly, and a rounded key could match another row. "
+                    + "Send the key with the column's precision, or change the column to a wider type or to text."
+            );
+        }
+        warnings.Report(_tableName ??= table.ToString(), target.Name, target.TypeName);
+        if (!_rules![column]!.Converts && column >= write.Keys.Count)
+            _rules[column] = null;
+    }
+
+    private DataException Mismatch(int column)
+    {
+        var advice =
+            column < shape.Keys.Count ? ""
+            : _overflow < 0 ? $" {PlainJsonOptions.OverflowAdvice}"
+            : " The column is NOT NULL, so the value cannot move to the overflow column.";
+        return new($"The field {shape[column].Name} has the wrong type for {Describe(column)}, is out of range, or would be truncated.{advice}");
+    }
+
+    private string Describe(int column) => $"the {write!.Columns[column].Target.TypeName} column {write.Columns[column].Target.Name} of {table}";
 }

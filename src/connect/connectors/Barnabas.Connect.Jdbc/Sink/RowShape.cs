@@ -10,7 +10,11 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// <param name="Name">The name of the field and of the column.</param>
 /// <param name="Schema">The field's schema.</param>
 /// <param name="Read">Reads it from a record.</param>
-internal sealed record RowField(string Name, Schema Schema, Func<SinkRecord, object?> Read);
+internal sealed record RowField(string Name, Schema Schema, Func<SinkRecord, object?> Read)
+{
+    /// <summary>Whether it is a schemaless field in <c>timestamp.fields.list</c>, which its column's rule converts.</summary>
+    public bool IsListedTime { get; init; }
+}
 
 /// <summary>The mapping from records with one key schema and value schema to columns.</summary>
 internal sealed class RowShape
@@ -21,9 +25,10 @@ internal sealed class RowShape
     private readonly RowField[] _fields;
     private readonly Schema? _schema;
 
-    private RowShape(List<RowField> keys, List<RowField> values, Schema? schema)
+    private RowShape(List<RowField> keys, List<RowField> values, Schema? schema, bool hasOverflow)
     {
         _schema = schema;
+        HasOverflow = hasOverflow;
         Keys = keys;
         Values = values;
         IsSchemaless = schema?.Name == SchemalessRecords.StructName;
@@ -49,26 +54,37 @@ internal sealed class RowShape
     /// <summary>All fields in the order that a new table's columns get.</summary>
     public IReadOnlyList<RowField> InOrder { get; }
 
+    /// <summary>Whether the last value is the overflow column.</summary>
+    public bool HasOverflow { get; }
+
+    /// <summary>The advice for an error about columns if the value is the envelope of a change event; otherwise null.</summary>
+    public string? EnvelopeAdvice => AdviceForEnvelope(_schema);
+
+    /// <summary>The field at a position of a row.</summary>
+    public RowField this[int index] => _fields[index];
+
+    /// <param name="record">The record.</param>
+    /// <param name="config">The sink's configuration.</param>
+    /// <param name="table">The table, which decides the fields of the overflow column; null if it does not exist.</param>
     /// <exception cref="ConnectException">The record lacks the fields that <c>pk.mode</c> requires.</exception>
-    public static RowShape Of(SinkRecord record, JdbcSinkConfig config)
+    public static RowShape Of(SinkRecord record, JdbcSinkConfig config, TargetTable? table)
     {
         var keys = KeyFields(record, config);
         var names = keys.Select(key => key.Name).ToHashSet();
         var replaces = config.Values.GetBoolean("replace.null.with.default");
         var schema = record.Value is null ? null : record.ValueSchema;
-        List<RowField> values = schema switch
-        {
-            null => [],
-            { Type: SchemaType.String } => [new(config.Values.GetString("string.output.value.column.name"), Schema.OptionalString, r => r.Value)],
-            _ =>
-            [
-                .. schema
-                    .Fields.Where(field => !names.Contains(field.Name) && (config.Fields.Count == 0 || config.Fields.Contains(field.Name)))
-                    .Select(field => FieldOf(field, config, ReaderOf(field, replaces))),
-            ],
-        };
+        var isOverflowing = (schema?.Fields ?? [])
+            .Where(field => !names.Contains(field.Name) && (config.Fields.Count == 0 || config.Fields.Contains(field.Name)))
+            .ToLookup(field => config.Overflows(field.Name, table));
+        List<RowField> values =
+            schema?.Type == SchemaType.String
+                ? [new(config.Values.GetString("string.output.value.column.name"), Schema.OptionalString, r => r.Value)]
+                : [.. isOverflowing[false].Select(field => FieldOf(field, config, ReaderOf(field, replaces)))];
+        var overflow = schema?.Type == SchemaType.Struct ? config.Json.OverflowColumn : null;
+        if (overflow is not null)
+            values.Add(new(overflow, AnyValue.Nested, OverflowReaderOf(schema!, overflow, [.. isOverflowing[true]])));
         return keys.Count + values.Count > 0
-            ? new RowShape(keys, values, schema)
+            ? new RowShape(keys, values, schema, hasOverflow: overflow is not null)
             : throw new ConnectException(
                 $"No fields found using key and value schemas for the records of {record.Topic}: "
                     + $"check fields.whitelist [{string.Join(", ", config.Fields)}] and pk.fields"
@@ -76,7 +92,8 @@ internal sealed class RowShape
     }
 
     /// <summary>Returns the shape without some of its values, for a record that leaves their columns unchanged.</summary>
-    public RowShape Without(IReadOnlyCollection<RowField> unchanged) => new([.. Keys], [.. Values.Except(unchanged)], _schema);
+    public RowShape Without(IReadOnlyCollection<RowField> unchanged) =>
+        new([.. Keys], [.. Values.Except(unchanged)], _schema, HasOverflow && !unchanged.Contains(Values[^1]));
 
     /// <summary>Reads a row: the key values, followed by the other values.</summary>
     public object?[] Read(SinkRecord record)
@@ -85,6 +102,27 @@ internal sealed class RowShape
         for (var i = 0; i < row.Length; i++)
             row[i] = _fields[i].Read(record);
         return row;
+    }
+
+    private static string? AdviceForEnvelope(Schema? value) =>
+        value?.Field("op") is not null && value.Field("source") is not null && (value.Field("after") ?? value.Field("before")) is not null
+            ? "The records are change events, whose row is in the field after. Unwrap them with transforms=unwrap and "
+                + "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState"
+                + (value.Name == SchemalessRecords.StructName ? ", which needs events with schemas" : "")
+            : null;
+
+    private static Func<SinkRecord, object?> OverflowReaderOf(Schema schema, string column, List<Field> unknown)
+    {
+        if (schema.Name == SchemalessRecords.StructName)
+            return record => ((Struct)record.Value!).Get(column);
+        return record =>
+        {
+            OrderedDictionary<object, object?>? overflow = null;
+            foreach (var field in unknown)
+                if (((Struct)record.Value!).Get(field) is { } value)
+                    (overflow ??= [])[field.Name] = new SchemaAndValue(field.Schema, value);
+            return overflow;
+        };
     }
 
     private static Func<SinkRecord, object?> ReaderOf(Field field, bool replacesNull) =>
@@ -130,12 +168,13 @@ internal sealed class RowShape
         [
             .. (
                 config.KeyFields.Count == 0
-                    ? schema.Fields
+                    ? schema.Fields.Where(field => field.Name != config.Json.OverflowColumn || field.Schema.Name != AnyValue.NestedName)
                     : config.KeyFields.Select(name =>
                         schema.Field(name)
                         ?? throw new ConnectException(
                             $"PK mode is {config.Values.GetString("pk.mode")} with configured PK fields [{string.Join(", ", config.KeyFields)}], "
                                 + $"but record {part} schema does not contain field: {name}"
+                                + (AdviceForEnvelope(schema) is { } advice ? $". {advice}" : "")
                         )
                     )
             ).Select(field => FieldOf(field, config, r => read(r).Get(field))),
@@ -157,11 +196,12 @@ internal sealed class RowShape
             var anyNumber = LogicalTypes.DecimalBuilder(0).Parameter(InferredTypes.AnyNumberParameter, "true").Optional(field.Schema.IsOptional);
             return new(field.Name, anyNumber.Build(), r => read(r) is Struct number ? ToDecimal(number) : null);
         }
-        if (!config.Times.Contains(field.Name) || field.Schema is not { Name: null or AnyValue.Name, Type: SchemaType.Int64 or SchemaType.String })
+        if (field.Schema.Name == AnyValue.Name)
+            return new(field.Name, field.Schema, read) { IsListedTime = config.Times.Contains(field.Name) };
+        if (!config.Times.Contains(field.Name) || field.Schema is not { Name: null, Type: SchemaType.Int64 or SchemaType.String })
             return new(field.Name, field.Schema, read);
-        Func<Int128, DateTime> time = config.Values.GetString("timestamp.precision.mode").Equals("nanoseconds", StringComparison.OrdinalIgnoreCase)
-            ? EpochTime.OfNanoseconds
-            : EpochTime.OfMicroseconds;
+        var nanoseconds = (long)Math.Pow(10, 9 - config.ListedUnit.Digits);
+        Func<Int128, DateTime> time = count => EpochTime.OfNanoseconds(checked(count * nanoseconds));
         return new(field.Name, LogicalTypes.TimestampBuilder().Optional(field.Schema.IsOptional).Default(ConvertDefault()).Build(), r => ToTime(read(r)));
 
         DateTime? ConvertDefault()

@@ -2,6 +2,7 @@ using System.Data.Common;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.PlainJson;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Jdbc.Sink;
@@ -15,17 +16,24 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     private static readonly Schema AnyNumber = LogicalTypes.DecimalBuilder(30).Build();
 
     private readonly Dictionary<TableId, TargetTable> _known = [];
-    private readonly Dictionary<TableId, HashSet<string>> _columnNames = [];
 
     // Not cleared after an error.
     private readonly HashSet<(TableId Table, string Column)> _seenColumns = [];
+
+    private string? JsonType =>
+        dialect switch
+        {
+            PostgreSqlSink => "JSONB",
+            MySqlSink => "JSON",
+            _ => dialect.TypeFor(Schema.String),
+        };
 
     /// <summary>Maps the shape to the table's columns. Returns null for a delete from a table that does not exist.</summary>
     /// <exception cref="ConnectException">The table or a column is missing and may not be created.</exception>
     /// <exception cref="DbException">The database rejects the DDL statement.</exception>
     public async Task<TableWrite?> EnsureAsync(DbConnection connection, TableId id, WriteMode mode, RowShape shape, CancellationToken cancellationToken)
     {
-        var table = _known.GetValueOrDefault(id) ?? await FindAsync(connection, id, cancellationToken);
+        var table = await DefinitionOfAsync(connection, id, cancellationToken);
         if (table is null)
         {
             if (!config.Values.GetBoolean("auto.create"))
@@ -44,6 +52,8 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         }
 
         var write = new TableWrite(table, mode, [.. shape.Keys.Select(Column)], [.. shape.Values.Select(Column)]);
+        if (shape.HasOverflow && !ColumnRule.TakesJson(write.Values[^1].Target, dialect))
+            throw new MissingTargetException($"The overflow column {write.Values[^1].Target.Name} of {id} must have a JSON or text type");
         return write.Columns.CountBy(column => column.Target.Name).FirstOrDefault(count => count.Value > 1).Key is { } shared
             ? throw new DataException($"Several fields, whose names differ only in case, match the column {shared} of {id}.")
             : write;
@@ -51,9 +61,9 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         WriteColumn Column(RowField field) => new(table.Find(field.Name)!, field.Schema);
     }
 
-    /// <summary>Returns the names of a table's columns, which match in any case; none if the table does not exist.</summary>
-    public async ValueTask<IReadOnlySet<string>> ColumnNamesAsync(DbConnection connection, TableId id, CancellationToken cancellationToken) =>
-        _known.ContainsKey(id) || await FindAsync(connection, id, cancellationToken) is not null ? _columnNames[id] : new HashSet<string>();
+    /// <summary>Returns a table's cached definition, or null if the table does not exist.</summary>
+    public async ValueTask<TargetTable?> DefinitionOfAsync(DbConnection connection, TableId id, CancellationToken cancellationToken) =>
+        _known.GetValueOrDefault(id) ?? await FindAsync(connection, id, cancellationToken);
 
     /// <summary>Clears the cache, for example after an error.</summary>
     public void ClearCache() => _known.Clear();
@@ -65,7 +75,6 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         var table = await dialect.FindAsync(connection, id, cancellationToken);
         if (table is null)
             return null;
-        _columnNames[id] = table.Columns.Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         if (_seenColumns.Count < MaxSeenColumns)
             _seenColumns.UnionWith(table.Columns.Select(column => (id, column.Name.ToUpperInvariant())));
         return _known[id] = table;
@@ -73,7 +82,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
 
     private async Task<TargetTable> CreateAsync(DbConnection connection, TableId id, RowShape shape, CancellationToken cancellationToken)
     {
-        var parts = shape.InOrder.Select(field => Column(field, shape.Keys, field.Schema.IsOptional)).ToList();
+        var parts = shape.InOrder.Select(field => Column(field, shape, shape.Keys, field.Schema.IsOptional)).ToList();
         if (shape.Keys.Count > 0)
             parts.Add($"PRIMARY KEY({string.Join(",", shape.Keys.Select(key => dialect.Name(key.Name)))})");
         var name = id.Schema is null ? dialect.Name(id.Name) : $"{dialect.Name(id.Schema)}.{dialect.Name(id.Name)}";
@@ -99,30 +108,51 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     )
     {
         var names = string.Join(", ", missing.Select(field => field.Name));
+        var alternatives = shape.HasOverflow
+            ? "exclude them with fields.whitelist"
+            : $"keep them as JSON with {PlainJsonOptions.OverflowKey}, or exclude them with fields.whitelist";
         if (table.IsView)
-            throw Unwritable($"View {id} is missing fields ({names}) and ALTER VIEW is unsupported: extend the view, or exclude them with fields.whitelist");
+            throw Unwritable($"View {id} is missing fields ({names}) and ALTER VIEW is unsupported", $"extend the view, {alternatives}");
         if (missing.Find(field => shape.Keys.Contains(field) && !field.Schema.IsOptional && DefaultOf(field) is null) is { } key)
-            throw Unwritable($"Cannot ALTER TABLE {id} to add missing field {key.Name}, as the field is part of the primary key");
+            throw Unwritable($"Cannot ALTER TABLE {id} to add missing field {key.Name}", "the field is part of the primary key");
         if (!config.Values.GetBoolean("auto.evolve"))
+        {
+            var columns = missing.Select(field => $"{dialect.Name(field.Name)} {TypeFor(field, keys: []) ?? JsonType}");
             throw Unwritable(
-                $"Table {id} is missing fields ({names}) and auto-evolution is disabled: add them, set auto.evolve=true, or exclude them with fields.whitelist"
+                $"Table {id} is missing fields ({names}) and auto-evolution is disabled",
+                $"set auto.evolve=true, {alternatives}, or add them: {string.Join("; ", dialect.AddColumns(table.Name, [.. columns]))}"
             );
-        var statements = dialect.AddColumns(table.Name, [.. missing.Select(field => Column(field, keys: [], isNullable: true))]).ToList();
+        }
+        var statements = dialect.AddColumns(table.Name, [.. missing.Select(field => Column(field, shape, keys: [], isNullable: true))]).ToList();
         var error = await TryAsync(connection, statements, cancellationToken);
         table = await FindAsync(connection, id, cancellationToken) ?? table;
         if (Missing(table, shape).Count > 0)
-            throw (Exception?)error
-                ?? new ConnectException($"Table {id} still lacks the columns {names} after they were added: a name may be too long for the database");
+        {
+            throw error is not null && WriteFailures.IsRetriable(error)
+                ? error
+                : MissingColumn(
+                    error is null
+                        ? $"Table {id} still lacks the columns {names} after auto.evolve added them: a name may be too long for the database"
+                        : $"auto.evolve cannot add the columns {names} to {id}: {WriteFailures.Describe(error)}",
+                    $". Rename the fields with ReplaceField, {alternatives}"
+                );
+        }
         if (error is null)
             JdbcLogMessages.TableExtended(logger, id.ToString(), string.Join("; ", statements));
         return table;
 
         // All later records have the fields of a schema. A schemaless record is at fault for its own, unless the table had their columns.
-        ConnectException Unwritable(string message) =>
-            shape.IsSchemaless && missing.Exists(field => !_seenColumns.Contains((id, field.Name.ToUpperInvariant())))
-                ? new ConnectException(message)
-                : new MissingTargetException(message);
+        ConnectException Unwritable(string problem, string remedy)
+        {
+            var advice = shape.EnvelopeAdvice is { } unwrap ? $". {unwrap}" : $": {remedy}";
+            var isRecordsOwn = missing.Exists(field => field.Name != config.Json.OverflowColumn && !_seenColumns.Contains((id, field.Name.ToUpperInvariant())));
+            return shape.IsSchemaless && isRecordsOwn ? MissingColumn(problem, advice) : new MissingTargetException(problem + advice);
+        }
     }
+
+    // A field without a column can send its record to the dead letter topic or fail the task, but never causes it to be skipped.
+    private ConnectException MissingColumn(string problem, string advice) =>
+        config.Json.DropsBadRecords ? new MissingTargetException(problem + advice) : new ConnectException(problem + advice);
 
     private static string Hint(TableId id) =>
         id.Schema is null
@@ -134,12 +164,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     private string? TypeFor(RowField field, IReadOnlyList<RowField> keys) =>
         dialect switch
         {
-            _ when field.Schema.Name == SchemalessRecords.NestedName => dialect switch
-            {
-                PostgreSqlSink => "JSONB",
-                MySqlSink => "JSON",
-                _ => dialect.TypeFor(Schema.String),
-            },
+            _ when field.Schema.Name == AnyValue.NestedName => JsonType,
             IColumnTypeChooser chooser when field.Schema.Name == LogicalTypes.Timestamp && config.Times.Contains(field.Name) => chooser.PreciseTimestampType,
             IColumnTypeChooser chooser when keys.Contains(field) => chooser.KeyTypeFor(field.Schema, [.. keys.Select(key => key.Schema)]),
             _ when !keys.Contains(field) && field.Schema.Parameters.ContainsKey(InferredTypes.AnyNumberParameter) => dialect.TypeFor(AnyNumber),
@@ -147,12 +172,14 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         };
 
     // A column that is added is nullable, because the existing rows have no value for it. So is one with a default, which later records can lack.
-    private string Column(RowField field, IReadOnlyList<RowField> keys, bool isNullable)
+    private string Column(RowField field, RowShape shape, IReadOnlyList<RowField> keys, bool isNullable)
     {
         var type = TypeFor(field, keys)
-            ?? throw new ConnectException(
-                $"The field {field.Name} is of type {field.Schema.Type}, for which no column can be created: "
-                    + $"create a jsonb or text column manually, use the Flatten transform, or exclude the field with fields.whitelist"
+            ?? throw MissingColumn(
+                $"The field {field.Name} is of type {field.Schema.Type}, for which no column can be created",
+                shape.EnvelopeAdvice is { } unwrap
+                    ? $". {unwrap}"
+                    : ": create a jsonb or text column manually, use the Flatten transform, or exclude the field with fields.whitelist"
             );
         var definition = $"{dialect.Name(field.Name)} {type}";
         definition +=

@@ -28,7 +28,7 @@ internal sealed class MongoSinkTask : SinkTask
 
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
-        (_context, _config) = (context, new SinkConfig(configs, context.Time));
+        (_context, _config) = (context, new SinkConfig(configs, context.Time, context.Logger));
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _writer = new BulkWriter(_connection, context);
         context.RetryDelay = RetryDelay;

@@ -1,6 +1,9 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.MongoDb.Connections;
+using Barnabas.Connect.PlainJson;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
@@ -15,7 +18,12 @@ internal sealed class SinkConfig
 
     /// <exception cref="ConfigException">A value is invalid or not supported.</exception>
     public SinkConfig(IReadOnlyDictionary<string, string> configs, TimeProvider time)
+        : this(configs, time, NullLogger.Instance) { }
+
+    /// <summary>Creates the configuration of a task, which logs rounded times.</summary>
+    public SinkConfig(IReadOnlyDictionary<string, string> configs, TimeProvider time, ILogger logger)
     {
+        var roundings = new RoundingWarnings(logger);
         var values = SinkKeys.All.Parse(configs);
         Connection = new ConnectionConfig(values, SinkKeys.DefaultUri);
         if (values.GetBoolean("csfle.enabled"))
@@ -30,7 +38,7 @@ internal sealed class SinkConfig
                 merged[name[prefix.Length..]] = configs[name];
             try
             {
-                _overridden[topic.Key] = new TopicConfig(SinkKeys.PerTopic.Parse(merged), time);
+                _overridden[topic.Key] = new TopicConfig(SinkKeys.PerTopic.Parse(merged), time, roundings);
             }
             catch (ConfigException error) when (configs.TryGetValue(prefix + error.Key, out var value))
             {
@@ -39,7 +47,7 @@ internal sealed class SinkConfig
         }
 
         // The defaults may be incomplete if every topic has overrides.
-        _default = new(() => new TopicConfig(values, time));
+        _default = new(() => new TopicConfig(values, time, roundings));
         var topics = ConfigValue.SplitList(configs.GetValueOrDefault("topics", ""));
         var usesDefault = topics.Count == 0 || !topics.All(_overridden.ContainsKey);
         Warnings = [.. _overridden.Values.Concat(usesDefault ? [_default.Value] : []).SelectMany(topic => topic.Warnings).Distinct()];

@@ -2,6 +2,7 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.MongoDb.Connections;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
@@ -67,7 +68,8 @@ internal static class SinkKeys
                     Documentation = "The retention of measurements; 0 for no limit.",
                 }
             )
-            .Flag("timeseries.timefield.auto.convert", false, "Whether a time field of text or Unix epoch milliseconds is converted to a date.")
+            .Flag("timeseries.timefield.auto.convert", false, "Whether a time field of text or a Unix epoch time is converted to a date.")
+            .Embed(EpochUnit.Define(new ConfigDef()))
             .Text("timeseries.timefield.auto.convert.date.format", "", "A Java date pattern for the time field. Defaults to ISO 8601.")
             .Text("timeseries.timefield.auto.convert.locale.language.tag", "", "The language of the date pattern. Only English is supported.")
             .Choice("mongo.errors.tolerance", ["none", "all", "data"], "Overrides errors.tolerance for records that cannot be written.")

@@ -4,6 +4,7 @@ using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.MongoDb.Documents;
+using Barnabas.Connect.PlainJson;
 using MongoDB.Bson;
 
 namespace Barnabas.Connect.MongoDb.Sink;
@@ -11,17 +12,22 @@ namespace Barnabas.Connect.MongoDb.Sink;
 /// <summary>The <c>timeseries.</c> settings: the options of the collection, and the conversion of the time field.</summary>
 internal sealed partial class TimeSeriesConfig
 {
+    private const int DateDigits = 3;
     private const string FormatKey = "timeseries.timefield.auto.convert.date.format";
     private const string LocaleKey = "timeseries.timefield.auto.convert.locale.language.tag";
 
     private readonly ConfigValues _values;
     private readonly string _timeField;
     private readonly StrictDateFormat? _format;
+    private readonly Coercer _schemaless;
+    private readonly Coercer _declared;
 
     private TimeSeriesConfig(ConfigValues values, TimeProvider time)
     {
         (_values, _timeField) = (values, values.GetString("timeseries.timefield"));
         ConvertsTime = values.GetBoolean("timeseries.timefield.auto.convert");
+        var unit = EpochUnit.Of(values, EpochUnit.Key);
+        (_schemaless, _declared) = (Coercion.Timestamp(DateDigits, unit), Coercion.Timestamp(DateDigits, unit.Trusted()));
         _format = ReadFormat(values.GetString(FormatKey), time);
         var (tag, pattern) = (values.GetString(LocaleKey), values.GetString(FormatKey));
         if (tag.Split('-')[0] is not ("" or "en") && (pattern.AsSpan().ContainsAny("Ea") || pattern.Contains("MMM", StringComparison.Ordinal)))
@@ -62,22 +68,36 @@ internal sealed partial class TimeSeriesConfig
         };
     }
 
-    /// <summary>Converts the time field to a date. A number is in Unix epoch milliseconds, unless its schema declares another unit.</summary>
-    /// <exception cref="DataException">The text is not a date.</exception>
-    public void ConvertTime(SinkDocument document)
+    /// <summary>Converts the time field to a date. A number is in <c>epoch.time.unit</c>, unless its schema declares a unit.</summary>
+    /// <exception cref="DataException">The text or number is not a date.</exception>
+    public void ConvertTime(SinkDocument document, RoundingWarnings warnings)
     {
-        switch (document.Value?.Field(_timeField))
+        var schema = (document.Record.Value as Struct)?.Schema.Field(_timeField)?.Schema;
+        var value = document.Value?.Field(_timeField) switch
         {
-            case BsonString text:
-                var time = Parse(text.Value) ?? throw new DataException($"The time field {_timeField} does not match {FormatKey}");
-                document.Value[_timeField] = new BsonDateTime(time.ToUnixTimeMilliseconds());
-                break;
-            case (BsonInt32 or BsonInt64 or BsonDouble { Value: > -1e18 and < 1e18 }) and var number:
-                var schema = (document.Record.Value as Struct)?.Schema.Field(_timeField)?.Schema;
-                var count = number.IsInt32 ? (object)number.AsInt32 : number.ToInt64();
-                document.Value[_timeField] = new BsonDateTime(TimeUnits.ToEpochMilliseconds(count, schema) ?? number.ToInt64());
-                break;
+            BsonString text => (_format is null ? ResolveZone(text.Value) : _format.Parse(text.Value)?.UtcDateTime) ?? throw InvalidText(),
+            BsonInt32 number => number.Value,
+            BsonInt64 number => number.Value,
+            BsonDouble number => number.Value,
+            BsonDecimal128 number when double.IsFinite(number.ToDouble()) => BigDecimal.Parse(number.Value.ToString()),
+            _ => null,
+        };
+        if (value is null)
+            return;
+        if (TimeUnits.ToEpochMilliseconds(value is double real ? (long)real : value, schema) is { } milliseconds)
+        {
+            document.Value![_timeField] = new BsonDateTime(milliseconds);
+            return;
         }
+
+        var fit = (schema is null ? _schemaless : _declared)(ref value);
+        if (fit == Fit.Mismatch)
+            throw value is string ? InvalidText() : new DataException($"The time field {_timeField} is outside the years 1 to 9999. Check {EpochUnit.Key}");
+        if (fit == Fit.Rounded)
+            warnings.Report(document.Record.Topic, _timeField, "date");
+        document.Value![_timeField] = new BsonDateTime(new DateTimeOffset(((DateTime)value).Ticks, TimeSpan.Zero).ToUnixTimeMilliseconds());
+
+        DataException InvalidText() => new($"The time field {_timeField} does not match {FormatKey}");
     }
 
     private static StrictDateFormat? ReadFormat(string pattern, TimeProvider time)
@@ -99,19 +119,18 @@ internal sealed partial class TimeSeriesConfig
         @"\A(?<local>\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?)?) ?"
             + @"(?<offset>Z|[+-]\d\d(?::?\d\d)?)? ?\[?(?<zone>[A-Za-z][\w/+-]{1,40})?\]?\z"
     )]
-    private static partial Regex IsoTime { get; }
+    private static partial Regex ZonedTime { get; }
 
-    private DateTimeOffset? Parse(string text)
+    // Java's default format can end with the name of a zone. Returns any other text unchanged, and null for an unknown zone.
+    private static object? ResolveZone(string text)
     {
-        if (_format is not null)
-            return _format.Parse(text);
-        var parts = IsoTime.Match(text).Groups;
-        if (!DateTimeOffset.TryParse(parts["local"].Value + parts["offset"].Value, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
-            return null;
+        if (ZonedTime.Match(text) is not { Success: true, Groups: var parts })
+            return text;
+        var written = parts["local"].Value + parts["offset"].Value;
         if (parts["offset"].Success || !parts["zone"].Success)
-            return time;
-        return time.Year is > 1 and < 9999 && TimeZoneInfo.TryFindSystemTimeZoneById(parts["zone"].Value, out var zone)
-            ? time - zone.GetUtcOffset(time.DateTime)
-            : null;
+            return written;
+        if (IsoTime.Parse(written) is not { Local.Year: > 1 and < 9999 } time || !TimeZoneInfo.TryFindSystemTimeZoneById(parts["zone"].Value, out var zone))
+            return null;
+        return time.Local.AddTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick) - zone.GetUtcOffset(time.Local);
     }
 }

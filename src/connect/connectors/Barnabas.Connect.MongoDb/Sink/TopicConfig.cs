@@ -4,6 +4,7 @@ using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.MongoDb.Documents;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 using MongoDB.Bson;
 using MongoDB.Driver;
@@ -21,7 +22,7 @@ internal sealed class TopicConfig
     private readonly bool _convertsTimes;
 
     /// <exception cref="ConfigException">A value is invalid or not supported.</exception>
-    public TopicConfig(ConfigValues values, TimeProvider time)
+    public TopicConfig(ConfigValues values, TimeProvider time, RoundingWarnings roundings)
     {
         _namespaces = new NamespaceMapper(values);
         _cdc = CdcHandler.Create(values);
@@ -31,7 +32,9 @@ internal sealed class TopicConfig
         var ids = new IdStrategy(values, time);
         _processors = PostProcessors.Create(values, ids, Warnings);
         if (TimeSeries is { ConvertsTime: true })
-            _processors.Add(TimeSeries.ConvertTime);
+            _processors.Add(document => TimeSeries.ConvertTime(document, roundings));
+        else if (values.IsGiven(EpochUnit.Key))
+            Warnings.Add($"{EpochUnit.Key} has no effect without timeseries.timefield.auto.convert.");
         _strategy = new WriteModelStrategy(values, ids, TimeSeries is not null, time);
         MaxBatchSize = values.GetInt("max.batch.size") is > 0 and var size ? size : int.MaxValue;
         IsOrdered = values.GetBoolean("bulk.write.ordered");

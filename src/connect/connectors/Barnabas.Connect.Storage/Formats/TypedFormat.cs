@@ -1,4 +1,6 @@
 using Barnabas.Connect.Data;
+using Barnabas.Connect.Errors;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Storage.Schemas;
 
@@ -9,11 +11,15 @@ namespace Barnabas.Connect.Storage.Formats;
 /// <param name="Compatibility">The value of <c>schema.compatibility</c>, in uppercase.</param>
 /// <param name="Inferred">Opens a topic's inferred schema.</param>
 /// <param name="Types">Resolves the type mapping of a topic's dataset; null if the format has only one.</param>
+/// <param name="Json">The settings for schemaless values.</param>
+/// <param name="Warnings">Receives the columns that round a value.</param>
 internal sealed record SchemaOptions(
     Schema? Configured,
     string Compatibility,
     Func<string, InferredSchema> Inferred,
-    Func<string, CancellationToken, Task<DatasetTypes>>? Types
+    Func<string, CancellationToken, Task<DatasetTypes>>? Types,
+    PlainJsonOptions Json,
+    RoundingWarnings Warnings
 );
 
 /// <summary>A format whose files have a schema: the record's own, the configured one, or one that is inferred.</summary>
@@ -22,6 +28,7 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     private const int MaxCachedEntries = 10_000;
 
     private readonly RowEncoder _encoder = new();
+    private readonly JsonProjection _projection = new(options.Json, options.Warnings);
     private readonly Dictionary<string, DatasetTypes> _types = [];
 
     // Partitions are encoded concurrently, and must not extend a schema at the same time.
@@ -31,6 +38,9 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     private (string Topic, InferredSchema Schema) _lastInferred;
     private FixedSchema? _lastDeclared;
     private (Schema? Source, Schema? Target, bool IsSafe) _lastProjection;
+
+    // Most values fit their inferred schema as they are, so they are projected only after one has not.
+    private bool _needsProjection = options.Json.OverflowColumn is not null;
 
     public override ReadOnlySpan<byte> Row => _encoder.Row;
 
@@ -43,37 +53,81 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
             if (options.Types is not null && !_types.TryGetValue(record.Topic, out types))
                 return ResolveTypesAsync(record, isInUse, cancellationToken);
             var target = record.ValueSchema is null ? Validated(declared, types) : Project(record.Topic, Validated(declared, types));
+            if (record.ValueSchema is null)
+                value = _projection.Project(value, target.Current, record.Topic, types, keepsUnknown: false);
             _encoder.Encode(target.Current, value, types);
             return record.ValueSchema is null && _encoder.UnknownField is { } name
-                ? throw new DataException($"Field '{name}' is not in value.schema.")
+                ? throw MissingColumn(record, $"Field '{name}' is not in value.schema. Add it there, or drop it with ReplaceField.")
                 : new(target);
         }
         var inferred = InferredFor(record.Topic);
         if (inferred.Known is null)
-            return InferAsync(inferred, value, isInUse, cancellationToken);
+            return InferAsync(inferred, record, isInUse, cancellationToken);
         try
         {
-            _encoder.Encode(inferred.Known, value);
+            if (_needsProjection || !TryEncodeUnchanged(inferred.Known, value))
+                EncodeInferred(inferred.Known, record, keepsUnknown: true);
         }
         catch (DataException error)
         {
             throw inferred.WithAdvice(error);
         }
 
-        return _encoder.UnknownField is null ? new(inferred) : InferAsync(inferred, value, isInUse, cancellationToken);
+        return _encoder.UnknownField is null ? new(inferred) : InferAsync(inferred, record, isInUse, cancellationToken);
     }
 
-    private async ValueTask<RowSchema?> InferAsync(InferredSchema inferred, object value, DatasetUseCheck? isInUse, CancellationToken cancellationToken)
+    private static bool FitsNewDataset(object value)
     {
-        if (value is not IReadOnlyDictionary<object, object?>)
+        try
+        {
+            return SchemaInference.Extend(null, value) is not null;
+        }
+        catch (DataException)
+        {
+            return false;
+        }
+    }
+
+    // A field without a column can send its record to the dead letter topic or fail the task, but never causes it to be skipped.
+    private ConnectException MissingColumn(SinkRecord record, string problem) =>
+        options.Json.DropsBadRecords
+            ? new RetriableException(
+                $"The record at topic {record.OriginalTopic}, partition {record.OriginalPartition}, offset {record.Offset} waits for a column. "
+                    + $"{problem} {PlainJsonOptions.OverflowAdvice}"
+            )
+            : new DataException($"{problem} {PlainJsonOptions.OverflowAdvice}");
+
+    private bool TryEncodeUnchanged(Schema schema, object value)
+    {
+        try
+        {
+            _encoder.Encode(schema, value);
+            return true;
+        }
+        catch (DataException)
+        {
+            return false;
+        }
+    }
+
+    private void EncodeInferred(Schema schema, SinkRecord record, bool keepsUnknown)
+    {
+        var value = _projection.Project(record.Value!, schema, record.Topic, DatasetTypes.Plain, keepsUnknown);
+        _needsProjection |= !ReferenceEquals(value, record.Value);
+        _encoder.Encode(schema, value);
+    }
+
+    private async ValueTask<RowSchema?> InferAsync(InferredSchema inferred, SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken)
+    {
+        if (record.Value is not IReadOnlyDictionary<object, object?> fields)
             throw new DataException("A value without a schema must be a JSON object.");
         await _storeAccess.WaitAsync(cancellationToken);
         try
         {
             if (inferred.Known is null && isInUse is not null)
                 await inferred.DiscardIfDatasetDeletedAsync(isInUse, cancellationToken);
-            await inferred.ExtendAsync(value, schema => _encoder.Encode(schema, value), cancellationToken);
-            _encoder.Encode(inferred.Current, value);
+            var hasColumns = await TryAddColumnsAsync(inferred, record, fields, cancellationToken);
+            EncodeInferred(inferred.Current, record, keepsUnknown: hasColumns);
             return inferred;
         }
         catch (DataException error) when (inferred.Known is not null)
@@ -83,6 +137,45 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
         finally
         {
             _storeAccess.Release();
+        }
+    }
+
+    // Returns false if the record's new fields exceed a limit of the schema, and must therefore overflow.
+    private async Task<bool> TryAddColumnsAsync(
+        InferredSchema inferred,
+        SinkRecord record,
+        IReadOnlyDictionary<object, object?> fields,
+        CancellationToken token
+    )
+    {
+        var column = options.Json.OverflowColumn;
+        if (column is not null)
+        {
+            // Every new file has the overflow column, because readers often take the columns from a single file.
+            await inferred.ExtendAsync(new Dictionary<object, object?> { [column] = "" }, _ => { }, token);
+            if (SchemaInference.FindField(inferred.Current, column)?.Schema.Type != SchemaType.String)
+                throw new ConnectException($"The dataset's column {column} is not a string. Set {PlainJsonOptions.OverflowKey} to another name.");
+        }
+
+        var isWithinLimits = false;
+        try
+        {
+            await inferred.ExtendAsync(fields, Check, token);
+            return true;
+        }
+        catch (DataException) when (column is not null)
+        {
+            return false;
+        }
+        catch (DataException error) when (!isWithinLimits && inferred.Known is not null && FitsNewDataset(fields))
+        {
+            throw MissingColumn(record, error.Message);
+        }
+
+        void Check(Schema schema)
+        {
+            isWithinLimits = true;
+            EncodeInferred(schema, record, keepsUnknown: true);
         }
     }
 

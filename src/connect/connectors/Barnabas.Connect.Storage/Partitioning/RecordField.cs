@@ -1,5 +1,6 @@
 using System.Globalization;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Storage.Partitioning;
 
@@ -22,12 +23,12 @@ internal sealed class RecordField(string name)
 
     /// <summary>Returns Unix epoch milliseconds.</summary>
     /// <param name="value">The record's value.</param>
-    /// <param name="unitMs">The unit of a numeric field whose schema declares none.</param>
+    /// <param name="unit">The unit of a numeric field whose schema declares none.</param>
     /// <exception cref="DataException">The field is not a timestamp.</exception>
-    public long ReadTimestamp(object? value, int unitMs)
+    public long ReadTimestamp(object? value, EpochUnit unit)
     {
         var (schema, found) = Find(value);
-        return TimeUnits.ToEpochMilliseconds(found, schema) ?? ToMilliseconds(found, unitMs);
+        return TimeUnits.ToEpochMilliseconds(found, schema) ?? ToMilliseconds(found, unit, isSchemaless: value is not Struct);
     }
 
     private (Schema? Schema, object? Value) Find(object? value)
@@ -42,20 +43,43 @@ internal sealed class RecordField(string name)
     private bool IsDeclared(Schema schema) =>
         _path.Aggregate((Schema?)schema, (parent, child) => parent?.Type == SchemaType.Map ? parent : parent?.Field(child)?.Schema) is not null;
 
-    private long ToMilliseconds(object? value, int unitMs) =>
-        value switch
+    // Rounds down, so that a record stays in the period of its time.
+    private long ToMilliseconds(object? value, EpochUnit unit, bool isSchemaless)
+    {
+        if (
+            value is string digits
+            && digits is not [_, _, _, _, '-', ..]
+            && double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out var parsed)
+        )
+            value = long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer) ? (object)integer : parsed;
+        value = value is BigDecimal exact ? exact.ToDouble() : value;
+        if (isSchemaless && value is long or int or double)
+            CheckUnit(Convert.ToDouble(value, CultureInfo.InvariantCulture), unit);
+        return value switch
         {
-            long number => long.CreateSaturating((Int128)number * unitMs),
-            int number => (long)number * unitMs,
-            double number when double.IsFinite(number) => (long)(number * unitMs),
+            long or int => long.CreateSaturating((Int128)Convert.ToInt64(value, CultureInfo.InvariantCulture) * 1000 / (long)Math.Pow(10, unit.Digits)),
+            double number when double.IsFinite(number) => (long)(number * Math.Pow(10, 3 - unit.Digits)),
             DateTime time => LogicalTypes.ToMilliseconds(time),
-            string text when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) => ToMilliseconds(number, unitMs),
             string text
                 when text is [_, _, _, _, '-', ..]
                     && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) =>
                 time.ToUnixTimeMilliseconds(),
             _ => throw new DataException($"Timestamp field '{name}' is missing, or is not a number, a timestamp or an ISO 8601 string."),
         };
+    }
+
+    private void CheckUnit(double count, EpochUnit unit)
+    {
+        try
+        {
+            unit.CheckPlausible(count);
+        }
+        catch (DataException error)
+        {
+            error.PrependField(name);
+            throw;
+        }
+    }
 
     private static (Schema? Schema, object? Value) Child((Schema? Schema, object? Value) parent, string child) =>
         parent.Value switch

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Json;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Storage.Schemas;
 
@@ -33,7 +34,7 @@ internal static class ColumnSchemas
     public const int DecimalPrecision = 38;
 
     /// <summary>The maximum nesting of structs, arrays and maps.</summary>
-    public const int MaxDepth = 20;
+    public const int MaxDepth = SchemaInference.MaxDepth;
 
     public static ColumnKind Kind(this Schema schema) =>
         schema.Type switch
@@ -71,14 +72,7 @@ internal static class ColumnSchemas
             _ => null,
         };
 
-    public static int CountColumns(this Schema schema) =>
-        schema.Type switch
-        {
-            SchemaType.Struct => Math.Max(1, schema.Fields.Sum(field => field.Schema.CountColumns())),
-            SchemaType.Array => schema.ValueSchema!.CountColumns(),
-            SchemaType.Map => schema.KeySchema!.CountColumns() + schema.ValueSchema!.CountColumns(),
-            _ => 1,
-        };
+    public static int CountColumns(this Schema schema) => SchemaInference.CountColumns(schema);
 
     /// <summary>Checks that a file can be written with a schema, so that its records are rejected before they are buffered.</summary>
     /// <exception cref="DataException">The format cannot represent the schema.</exception>
@@ -93,7 +87,7 @@ internal static class ColumnSchemas
             if (part is null)
                 throw new DataException("The elements of an array or map have no schema.");
             if (depth > MaxDepth)
-                throw TooDeep();
+                throw SchemaInference.TooDeep();
             switch (part.Kind())
             {
                 case ColumnKind.Decimal when LogicalTypes.ScaleOf(part) is < 0 or > DecimalPrecision:
@@ -122,8 +116,6 @@ internal static class ColumnSchemas
             }
         }
     }
-
-    public static DataException TooDeep() => new($"The value is nested more than {MaxDepth} levels deep.");
 
     /// <summary>Parses a schema in the notation of JsonConverter's envelope.</summary>
     /// <exception cref="DataException">The text is not a schema.</exception>

@@ -1,6 +1,7 @@
 using System.Text;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Stores;
 using Barnabas.ObjectStores;
@@ -90,6 +91,17 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
         return failure;
     }
 
+    // Whether rows that were encoded with one schema can be read with another.
+    private static bool IsPrefix(Schema older, Schema newer) =>
+        older.Kind() == newer.Kind()
+        && older.Type switch
+        {
+            SchemaType.Array => IsPrefix(older.ValueSchema!, newer.ValueSchema!),
+            SchemaType.Struct => older.Fields.Count <= newer.Fields.Count
+                && older.Fields.Zip(newer.Fields).All(pair => pair.First.Name == pair.Second.Name && IsPrefix(pair.First.Schema, pair.Second.Schema)),
+            _ => true,
+        };
+
     private static bool IsPublished(string? text) => text?.EndsWith(PublishedMark, StringComparison.Ordinal) == true;
 
     private async Task<(long Version, string? Text)> ReadAsync(CancellationToken cancellationToken)
@@ -113,7 +125,7 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
             throw new ConnectException($"The inferred schema in {directory} is damaged: {error.Message} Restore it, delete it, or set value.schema.", error);
         }
 
-        if (Known is not null && !SchemaInference.IsPrefix(Known, stored))
+        if (Known is not null && !IsPrefix(Known, stored))
             throw new ConnectException($"The inferred schema in {directory} was replaced while the task was running. Restart the task.");
         Known = stored;
     }

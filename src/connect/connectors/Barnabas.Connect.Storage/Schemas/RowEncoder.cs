@@ -1,9 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Numerics;
 using System.Text;
-using System.Text.RegularExpressions;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Json;
@@ -12,9 +10,10 @@ namespace Barnabas.Connect.Storage.Schemas;
 
 /// <summary>
 /// Checks a value against a schema and encodes it for buffering. Primitives use Avro's binary encoding. An optional value starts with 0 (null) or 1.
-/// Arrays, maps and structs start with their element or field count, so a row stays readable when its schema gains fields. Not thread-safe.
+/// Arrays, maps and structs start with their element or field count, so a row stays readable when its schema gains fields. It converts only
+/// without loss; <see cref="JsonProjection"/> prepares other schemaless values. Not thread-safe.
 /// </summary>
-internal sealed partial class RowEncoder
+internal sealed class RowEncoder
 {
     // Each element of an array of wide structs costs one value per column, even if it is null. Records with few elements are not measured.
     private const int MaxCells = 4_000_000;
@@ -45,7 +44,7 @@ internal sealed partial class RowEncoder
         WriteRequired(schema, value);
     }
 
-    private static DataException Mismatch(Schema schema, object value)
+    public static DataException Mismatch(Schema schema, object value)
     {
         var actual = value switch
         {
@@ -78,7 +77,6 @@ internal sealed partial class RowEncoder
             double number => number,
             long number when number is >= -InferredTypes.MaxExactDouble and <= InferredTypes.MaxExactDouble => number,
             float number => number,
-            string text when ExactNumber().IsMatch(text) => double.Parse(text, CultureInfo.InvariantCulture),
             _ => ToInteger(schema, value, int.MinValue, int.MaxValue),
         };
 
@@ -314,8 +312,4 @@ internal sealed partial class RowEncoder
         span[length++] = (byte)zigzag;
         _row.Advance(length);
     }
-
-    // A JSON number that is short enough for a double to keep its digits. Text such as 007 is an identifier.
-    [GeneratedRegex(@"^-?(?=.{1,15}\z)(0|[1-9][0-9]*)(\.[0-9]+)?\z")]
-    private static partial Regex ExactNumber();
 }

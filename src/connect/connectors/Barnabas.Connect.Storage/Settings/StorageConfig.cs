@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Storage.Formats;
@@ -18,6 +19,7 @@ namespace Barnabas.Connect.Storage.Settings;
 internal sealed class StorageConfig
 {
     private readonly ConfigValues _values;
+    private readonly PlainJsonOptions _json;
 
     /// <exception cref="ConfigException">A value is invalid or not supported.</exception>
     public StorageConfig(SinkFlavor flavor, IReadOnlyDictionary<string, string> configs)
@@ -25,7 +27,7 @@ internal sealed class StorageConfig
         _values = StorageKeys.Of(flavor).Parse(configs);
         if (UnsupportedKeys.Find(configs).FirstOrDefault().Value is { } unsupported)
             throw new ConfigException(unsupported);
-        Flavor = flavor;
+        (Flavor, _json) = (flavor, PlainJsonOptions.Of(_values));
         Layout = new FileLayout(Directory("topics.dir"), NamePart("file.delim"), _values.GetInt("filename.offset.zero.pad.width"), flavor == SinkFlavor.Hdfs);
         var address = StoreSettings.Parse(flavor, _values, Layout);
         OpenStore = address.Open;
@@ -54,7 +56,7 @@ internal sealed class StorageConfig
 
     public Func<TimeProvider, ILogger, IFileStore> OpenStore { get; }
 
-    public Func<IFileStore, FileFormat> CreateFormat { get; }
+    public Func<IFileStore, ILogger, FileFormat> CreateFormat { get; }
 
     /// <summary>Starts the maintenance of the Hive tables; null without <c>hive.integration</c>.</summary>
     public Func<IFileStore, SinkTaskContext, HiveSync>? OpenHive { get; }
@@ -141,17 +143,18 @@ internal sealed class StorageConfig
 
     private Func<SinkRecord, long>? ParseExtractor()
     {
-        var (field, unitMs) = (new RecordField(Text("timestamp.field")), Text("timestamp.field.unit") == "s" ? 1000 : 1);
+        var unit = _values.IsGiven("timestamp.field.unit") ? EpochUnit.Of(_values, "timestamp.field.unit") : _json.Unit;
+        var field = new RecordField(Text("timestamp.field"));
         return ClassName("timestamp.extractor") switch
         {
             "Wallclock" or "WallclockTimestampExtractor" => null,
             "Record" or "RecordTimestampExtractor" => record => record.Timestamp ?? throw new DataException("The record has no timestamp."),
-            "RecordField" or "RecordFieldTimestampExtractor" => record => field.ReadTimestamp(record.Value, unitMs),
+            "RecordField" or "RecordFieldTimestampExtractor" => record => field.ReadTimestamp(record.Value, unit),
             _ => throw Invalid("timestamp.extractor", "Expected Wallclock, Record or RecordField"),
         };
     }
 
-    private Func<IFileStore, FileFormat> ParseFormat()
+    private Func<IFileStore, ILogger, FileFormat> ParseFormat()
     {
         var name = ClassName("format.class");
         var isTyped = name is "ParquetFormat" or "AvroFormat";
@@ -160,24 +163,28 @@ internal sealed class StorageConfig
             throw Invalid("s3.compression.type", "Use parquet.codec or avro.codec to compress this format");
         if (!isTyped && Text("value.schema").Length > 0)
             throw Invalid("value.schema", "A schema applies only to ParquetFormat and AvroFormat");
+        if (!isTyped && _json.OverflowColumn is not null)
+            throw Invalid(PlainJsonOptions.OverflowKey, "An overflow column applies only to ParquetFormat and AvroFormat. The other formats keep every field");
         var schema = ParseSchema(isParquet: name == "ParquetFormat");
         var (extension, separator) = (NamePart("format.bytearray.extension"), ParseSeparator());
         return name switch
         {
-            "ParquetFormat" => store => new ParquetFormat(Schemas(store), Word("parquet.codec"), namesCodec: Flavor == SinkFlavor.S3),
-            "AvroFormat" => store => new AvroFormat(Schemas(store), Text("avro.codec")),
-            "JsonFormat" => _ => LineFormat.Json(Word("json.decimal.format") == "numeric", gzipLevel),
-            "StringFormat" => _ => LineFormat.Text(gzipLevel),
-            "ByteArrayFormat" => _ => LineFormat.Bytes(extension, separator, gzipLevel),
+            "ParquetFormat" => (store, logger) => new ParquetFormat(Schemas(store, logger), Word("parquet.codec"), namesCodec: Flavor == SinkFlavor.S3),
+            "AvroFormat" => (store, logger) => new AvroFormat(Schemas(store, logger), Text("avro.codec")),
+            "JsonFormat" => (_, _) => LineFormat.Json(Word("json.decimal.format") == "numeric", gzipLevel),
+            "StringFormat" => (_, _) => LineFormat.Text(gzipLevel),
+            "ByteArrayFormat" => (_, _) => LineFormat.Bytes(extension, separator, gzipLevel),
             _ => throw Invalid("format.class", "Expected Confluent's ParquetFormat, AvroFormat, JsonFormat, StringFormat or ByteArrayFormat"),
         };
 
-        SchemaOptions Schemas(IFileStore store) =>
+        SchemaOptions Schemas(IFileStore store, ILogger logger) =>
             new(
                 schema,
                 Text("schema.compatibility").ToUpperInvariant(),
                 topic => new InferredSchema(store, Layout.SchemaDirectory(topic, Dataset.Location), Layout.TopicDirectory(topic)),
-                name == "ParquetFormat" ? (topic, token) => ResolveTypesAsync(store, topic, token) : null
+                name == "ParquetFormat" ? (topic, token) => ResolveTypesAsync(store, topic, token) : null,
+                _json,
+                new RoundingWarnings(logger)
             );
     }
 
@@ -215,11 +222,19 @@ internal sealed class StorageConfig
         {
             var schema = ColumnSchemas.Parse(Text("value.schema"));
             ColumnSchemas.Validate(schema, isParquet);
-            return schema;
+            return _json.OverflowColumn is { } column ? WithOverflowColumn(schema, column) : schema;
         }
         catch (DataException error)
         {
             throw Invalid("value.schema", error.Field is null ? error.Message : $"Field '{error.Field}': {error.Message}");
         }
     }
+
+    private Schema WithOverflowColumn(Schema schema, string column) =>
+        (schema.Type, SchemaInference.FindField(schema, column)) switch
+        {
+            (SchemaType.Struct, null) => SchemaBuilder.Copy(schema).Field(column, Schema.OptionalString).Build(),
+            (SchemaType.Struct, { Schema: { Type: SchemaType.String, IsOptional: true } }) => schema,
+            _ => throw Invalid(PlainJsonOptions.OverflowKey, "value.schema must be a struct that either lacks this field or has it as an optional string"),
+        };
 }

@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.PlainJson;
 using static Barnabas.Configuration.ConfigType;
 using static Barnabas.Configuration.Validation.ConfigValidators;
 
@@ -51,7 +52,8 @@ internal static class StorageKeys
     public static ConfigDef Of(SinkFlavor flavor) => flavor == SinkFlavor.S3 ? S3 : Hdfs;
 
     private static ConfigDef Common() =>
-        new ConfigDef()
+        PlainJsonOptions
+            .Define(new ConfigDef())
             .Add("store.url", Text, null, "The address of the store, or file:///path for a directory on the worker.")
             .Add("topics.dir", Text, "topics", "The directory that contains the topics' directories.")
             .Add("flush.size", Int, ConnectKey.Required, "The number of records of a Kafka partition after which its files are committed.", AtLeast("1"))
@@ -68,7 +70,7 @@ internal static class StorageKeys
             .Add("timezone", Text, "", "The time zone of directories and scheduled rotation. Defaults to UTC.")
             .Add("timestamp.extractor", Text, "Wallclock", "The time of a record: Wallclock, Record or RecordField.", NonEmptyText)
             .Add("timestamp.field", Text, "timestamp", "The field that RecordField reads.", NonEmptyText)
-            .Add("timestamp.field.unit", Text, "ms", "The unit of a numeric timestamp field.", OneOf("ms", "s"))
+            .Add("timestamp.field.unit", Text, "ms", "The unit of a numeric timestamp.field. If unset, epoch.time.unit applies.", OneOf("ms", "s"))
             .Add("schema.compatibility", Text, "NONE", "How schema versions are projected.", OneOfIgnoringCase("NONE", "BACKWARD", "FORWARD", "FULL"))
             .Add("value.schema", Text, null, "The schema of schemaless values in Parquet and Avro, in JsonConverter's notation. Inferred if unset.")
             .Add("parquet.codec", Text, "snappy", "The compression of Parquet files.", OneOfIgnoringCase("none", "uncompressed", "snappy", "gzip", "zstd"))

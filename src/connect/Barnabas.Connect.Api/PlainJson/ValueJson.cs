@@ -6,7 +6,7 @@ using System.Text.Json;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 
-namespace Barnabas.Connect.Jdbc.Dialects;
+namespace Barnabas.Connect.PlainJson;
 
 /// <summary>Formats Connect values as readable, queryable JSON: full-precision numbers, ISO 8601 times and base64 bytes.</summary>
 internal static class ValueJson
@@ -34,6 +34,9 @@ internal static class ValueJson
             case sbyte or short or int or long:
                 json.WriteNumberValue(Convert.ToInt64(value, CultureInfo.InvariantCulture));
                 break;
+            case double when RoundedNumbers.FindExact(value) is BigDecimal exact:
+                json.WriteRawValue(exact.ToString());
+                break;
             case double number when double.IsFinite(number):
                 json.WriteNumberValue(number);
                 break;
@@ -48,6 +51,9 @@ internal static class ValueJson
                 break;
             case DateTime time:
                 json.WriteStringValue(Time(time, schema?.Name));
+                break;
+            case SchemaAndValue typed:
+                Write(json, typed.Value, typed.Schema);
                 break;
             case Struct structure:
                 json.WriteStartObject();

@@ -1,0 +1,97 @@
+using System.Text;
+using Barnabas.Connect.Converters;
+using Barnabas.Connect.Records;
+using Barnabas.Tests.Support;
+
+namespace Barnabas.Connect.Jdbc.Tests;
+
+/// <summary>The sink's rounding, overflow column and absent fields in MariaDB.</summary>
+public sealed class MySqlPlainJsonTests(MySqlServer server)
+{
+    [Fact]
+    public async Task Times_and_numbers_are_rounded_and_a_JSON_column_keeps_strings()
+    {
+        var database = await server.CreateDatabaseAsync("create table t (id int, at datetime, fine datetime(6), price decimal(6,2), f float, j json)");
+        await using var sink = await TestSink.StartAsync(database, "epoch.time.unit=seconds");
+        await PutAsync(
+            sink,
+            """{"id":1,"at":"2026-05-04T12:00:00.123Z","fine":"2026-05-04T21:00:00.1234567+09:00","price":21.700000000000003,"f":23.456789123,"j":"offline"}""",
+            """{"id":2,"at":"2026-05-04 12:00:00.6","fine":1713763500.25,"price":"1.005","f":1,"j":"7"}"""
+        );
+        Assert.Empty(sink.Rejected);
+        Assert.Equal(
+            ["2026-05-04 12:00:00 2026-05-04 12:00:00.123457 21.70 23.4568 \"offline\"", "2026-05-04 12:00:01 2024-04-22 05:25:00.250000 1.01 1 \"7\""],
+            await database.QueryAsync("select concat_ws(' ', at, fine, price, f, j) from t order by id")
+        );
+    }
+
+    [Theory]
+    [InlineData("double", "\"offline\"")]
+    [InlineData("double", "\"NaN\"")]
+    [InlineData("int", "24.5")]
+    [InlineData("tinyint unsigned", "-1")]
+    [InlineData("varchar(3)", "\"abcd\"")]
+    [InlineData("char(3)", "\"abcd\"")]
+    [InlineData("enum('on')", "\"off\"")]
+    [InlineData("datetime", "\"n/a\"")]
+    public async Task A_value_that_does_not_fit_is_a_bad_record_unless_it_can_overflow(string type, string json)
+    {
+        var database = await server.CreateDatabaseAsync($"create table t (id int not null, note text, v {type}, extra json)");
+        var record = $$"""{"id":1,"note":"kept","v":{{json}}}""";
+        await using var strict = await TestSink.StartAsync(database);
+        await PutAsync(strict, record);
+        Assert.Contains("overflow.column.name", Assert.Single(strict.Rejected).Reason);
+
+        await using var sink = await TestSink.StartAsync(database, "overflow.column.name=extra");
+        await PutAsync(sink, record, """{"id":2,"fw":"2"}""");
+        Assert.Equal([$$"""kept {"v":{{json}}}""", """{"fw":"2"}"""], await database.QueryAsync("select concat_ws(' ', note, v, extra) from t order by id"));
+    }
+
+    [Theory]
+    [InlineData("insert")]
+    [InlineData("upsert")]
+    [InlineData("update")]
+    public async Task Rows_whose_fields_vary_have_the_same_result_as_one_statement_per_row(string mode)
+    {
+        foreach (var seed in TestSeeds.Range(4))
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
+            var database = await server.CreateDatabaseAsync(
+                "create table t (id int primary key, a int, b int default 7, c int, d int default (4 + 5))"
+                    + (mode == "update" ? "; insert into t (id) values (0), (1), (2), (3), (4)" : "")
+            );
+            await using var sink = await TestSink.StartAsync(database, $"insert.mode={mode}", "pk.mode=record_value", "pk.fields=id");
+            var random = new Random(seed);
+            var model = new SparseRows(random, mode);
+            for (var put = 0; put < 8; put++)
+            {
+                await PutAsync(sink, [.. Enumerable.Range(0, random.Next(1, 25)).Select(_ => model.Next())]);
+                Assert.Equal(model.Expected, await database.QueryAsync($"select {SparseRows.Columns} from t order by id"));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task An_upsert_keeps_an_absent_column_that_a_trigger_fills()
+    {
+        var database = await server.CreateDatabaseAsync(
+            """
+            create table t (id int primary key, unit text); insert into t values (1, 'F');
+            create trigger fill before insert on t for each row set new.unit = coalesce(new.unit, 'C')
+            """
+        );
+        await using var sink = await TestSink.StartAsync(database, "insert.mode=upsert", "pk.mode=record_value", "pk.fields=id");
+        await PutAsync(sink, """{"id":2,"unit":"K"}""", """{"id":1}""", """{"id":3}""");
+        Assert.Equal(["1|F", "2|K", "3|C"], await database.QueryAsync("select * from t order by id"));
+    }
+
+    private static Task PutAsync(TestSink sink, params string[] values) =>
+        sink.PutRecordsAsync([
+            .. values.Select(json =>
+                sink.Record(null) with
+                {
+                    Value = JsonConverter.WithoutSchemas().ToConnectData("t", ConnectHeaders.Empty, Encoding.UTF8.GetBytes(json)).Value,
+                }
+            ),
+        ]);
+}
