@@ -27,11 +27,9 @@ internal enum LogDoubt
 /// <summary>Derives a <see cref="LogDoubt"/> from a replica's log and metadata. Performs no I/O.</summary>
 internal static class LogDoubts
 {
+    /// <summary>A partition in its first leader epoch is new, because every restart of the leader ends that epoch.</summary>
     public static LogDoubt OfOpened(UnifiedLog log, PartitionRegistration registration) =>
-        // Every restart of the leader ends the first epoch, so the partition is new.
-        log.LogEndOffset == 0
-        && registration.LeaderEpoch == 0
-            ? LogDoubt.None
+        log.LogEndOffset == 0 && registration.LeaderEpoch == 0 ? LogDoubt.None
         : log.LogEndOffset == 0 && !log.HadSegments ? LogDoubt.Behind
         : LogDoubt.Loaded;
 
