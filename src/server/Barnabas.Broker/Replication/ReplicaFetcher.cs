@@ -427,7 +427,9 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             return;
         }
         var start = await ListOffsetAsync(target, UnifiedLog.EarliestTimestamp);
-        if (start <= target.Offset)
+        // After a restore of the metadata, records that the leader has deleted can have a later epoch than the leader, which then rejects every fetch.
+        var hasOnlyDeletedRecords = start == target.Offset && target.Partition.Log.LatestEpoch > target.LeaderEpoch;
+        if (start <= target.Offset && !hasOnlyDeletedRecords)
             throw new KafkaException(ErrorCode.OffsetOutOfRange, $"The leader rejected offset {target.Offset}, although its log spans {start} to {end}");
         Truncate(target, log => log.TruncateFullyAndStartAt(start));
     }
