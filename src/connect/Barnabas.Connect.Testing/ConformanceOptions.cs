@@ -31,6 +31,15 @@ public abstract class ConformanceOptions
     /// </summary>
     public Func<Task<Func<Task>>>? Disrupt { get; init; }
 
+    /// <summary>
+    /// The seeds of the accounting check, which is omitted if there are none. Each seed orders bad records, outages, restarts and a recurring failure, after
+    /// each of which the task's record counts must match the destination. Each item must become exactly one record.
+    /// </summary>
+    public IReadOnlyList<int> Seeds { get; init; } = [];
+
+    /// <summary>Changes the shape of all later records, for example by adding a column. Called once, if there are <see cref="Seeds"/>.</summary>
+    public Func<Task>? Reshape { get; init; }
+
     /// <summary>How long a running connector may take to deliver a record before the record counts as lost.</summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
@@ -48,6 +57,12 @@ public sealed class SourceConformanceOptions : ConformanceOptions
     /// Adds one item to the external system for each ID, such as <c>record-0001</c>. The ID must appear as UTF-8 text in the value of the resulting record.
     /// </summary>
     public required Func<IReadOnlyList<string>, Task> Write { get; init; }
+
+    /// <summary>
+    /// Breaks a source partition that <see cref="Write"/> does not use, and returns the function that restores it. The task must report the reason, and
+    /// continue with its other partitions. Needs <see cref="ConformanceOptions.Seeds"/>.
+    /// </summary>
+    public Func<Task<Func<Task>>>? DisruptPartition { get; init; }
 }
 
 /// <summary>Options for <see cref="ConnectorConformance.CheckSinkAsync"/>. The check writes to the first topic in the <c>topics</c> setting.</summary>

@@ -217,7 +217,7 @@ public sealed class ConnectorHarness : IAsyncDisposable
     public async Task<IReadOnlyList<string?>> ReadValuesAsync(string topic, int minCount) =>
         [.. (await ReadAsync(topic, minCount)).Select(record => record.Value is null ? null : Encoding.UTF8.GetString(record.Value))];
 
-    /// <summary>Like <see cref="ReadAsync"/>, for the sink's dead letter topic.</summary>
+    /// <summary>Like <see cref="ReadAsync"/>, for the connector's dead letter topic.</summary>
     /// <exception cref="InvalidOperationException">The connector has no dead letter topic.</exception>
     public Task<IReadOnlyList<ConsumeResult<byte[]?, byte[]?>>> ReadDeadLettersAsync(int minCount) =>
         ReadAsync(_config.GetValueOrDefault(DeadLetterTopicKey) ?? throw new InvalidOperationException($"{DeadLetterTopicKey} is not set."), minCount);
@@ -317,6 +317,8 @@ public sealed class ConnectorHarness : IAsyncDisposable
             text.Append("\n  ").Append(subject).Append(": ").Append(state.State.ToString().ToUpperInvariant()).Append(" on ").Append(state.WorkerId);
             if (state.Waiting is { } waiting)
                 text.Append(", waits for: ").Append(waiting.Reason);
+            if (state.Records is { } counts)
+                text.Append(", ").Append(counts);
             if (state.Trace is { } trace)
                 text.Append('\n').Append(trace);
         }

@@ -58,10 +58,10 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     protected abstract Task PrepareAsync();
 
     /// <summary>Writes records to the connector's input.</summary>
-    protected abstract Task WriteAsync(IReadOnlyList<string> ids);
+    public abstract Task WriteAsync(IReadOnlyList<string> ids);
 
     /// <summary>Counts the copies of each ID in the connector's output.</summary>
-    protected abstract Task<Dictionary<string, int>> ReadAsync();
+    public abstract Task<Dictionary<string, int>> ReadAsync();
 
     /// <summary>Checks the handling of a bad record, and leaves the connector running.</summary>
     protected virtual Task CheckBadRecordAsync(Dictionary<string, string> config) => Task.CompletedTask;
@@ -69,11 +69,14 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     /// <summary>Triggers a connection attempt in a connector that connects only on demand.</summary>
     protected virtual Task ProvokeConnectionAsync() => Task.CompletedTask;
 
-    protected Task WriteBatchAsync()
+    public Task WriteBatchAsync() => WriteAsync(NextBatch());
+
+    /// <summary>Returns the IDs of valid records, which the caller must write.</summary>
+    public List<string> NextBatch()
     {
         List<string> ids = [.. Enumerable.Range(_written.Count + 1, BatchSize).Select(id => string.Create(CultureInfo.InvariantCulture, $"record-{id:D4}"))];
         _written.AddRange(ids);
-        return WriteAsync(ids);
+        return ids;
     }
 
     protected static Dictionary<string, int> CountIds(IEnumerable<string> texts) =>
@@ -87,42 +90,58 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     private async Task CheckFailureModelAsync(Dictionary<string, string> config)
     {
         var tolerant = new Dictionary<string, string>(config) { ["errors.tolerance"] = "all" };
-        if (options.ChecksOutage)
+        if (options.Seeds.Count > 0)
         {
-            var redirect = options.UnresponsiveConfig ?? throw new ArgumentException("ChecksOutage needs UnresponsiveConfig.", nameof(config));
-            // Connections to a port that is bound but not listening are refused.
-            using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            var refused = new Dictionary<string, string>(tolerant);
-            foreach (var (key, value) in redirect((IPEndPoint)port.LocalEndPoint!))
-                refused[key] = value;
-            await harness.StopAsync();
-            await harness.ConfigureAsync(refused);
-            await harness.ResumeWithoutWaitingAsync();
-            await WriteBatchAsync();
-            await WaitForReasonAsync("an outage");
-            await ConfigureAsync(config);
-            await WaitForDeliveryAsync("an outage");
+            // Its sequences include the outage and the disruption.
+            await new AccountingCheck(this, harness, options, config).RunAsync();
         }
-        if (options.Disrupt is not null)
+        else
         {
-            await ConfigureAsync(tolerant);
-            var restore = await options.Disrupt();
-            await ProvokeConnectionAsync();
-            await WaitForReasonAsync("the disruption");
-            await restore();
-            await WriteBatchAsync();
-            await WaitForDeliveryAsync("the disruption");
+            if (options.ChecksOutage)
+                await CheckOutageAsync(tolerant, config);
+            if (options.Disrupt is not null)
+            {
+                await ConfigureAsync(tolerant);
+                await CheckDisruptionAsync();
+            }
         }
         await CheckBadRecordAsync(config);
     }
 
-    private Task WaitForReasonAsync(string failure) =>
+    public async Task CheckOutageAsync(Dictionary<string, string> tolerant, Dictionary<string, string> config)
+    {
+        var redirect = options.UnresponsiveConfig ?? throw new ArgumentException("ChecksOutage needs UnresponsiveConfig.", nameof(config));
+        // Connections to a port that is bound but not listening are refused.
+        using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var refused = new Dictionary<string, string>(tolerant);
+        foreach (var (key, value) in redirect((IPEndPoint)port.LocalEndPoint!))
+            refused[key] = value;
+        await harness.StopAsync();
+        await harness.ConfigureAsync(refused);
+        await harness.ResumeWithoutWaitingAsync();
+        await WriteBatchAsync();
+        await WaitForReasonAsync("an outage");
+        await ConfigureAsync(config);
+        await WaitForDeliveryAsync("an outage");
+    }
+
+    public async Task CheckDisruptionAsync()
+    {
+        var restore = await options.Disrupt!();
+        await ProvokeConnectionAsync();
+        await WaitForReasonAsync("the disruption");
+        await restore();
+        await WriteBatchAsync();
+        await WaitForDeliveryAsync("the disruption");
+    }
+
+    public Task WaitForReasonAsync(string failure) =>
         harness.WaitUntilAsync($"the status shows the reason for {failure}, which a RetriableException or WaitsFor reports", () =>
             harness.Status is { } status && status.Tasks.Values.Append(status.Connector).Any(part => part.Waiting is not null)
         );
 
-    protected async Task ConfigureAsync(Dictionary<string, string> config)
+    public async Task ConfigureAsync(Dictionary<string, string> config)
     {
         await harness.ConfigureAsync(config);
         await harness.WaitForStateAsync(RunState.Running);
@@ -148,7 +167,7 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
         await harness.CrashAsync();
     }
 
-    protected async Task WaitForDeliveryAsync(string disruption)
+    public async Task WaitForDeliveryAsync(string disruption)
     {
         var start = TimeProvider.System.GetTimestamp();
         await harness.WaitAsync(

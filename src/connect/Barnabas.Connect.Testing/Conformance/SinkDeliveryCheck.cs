@@ -8,7 +8,7 @@ namespace Barnabas.Connect.Testing.Conformance;
 /// <summary>Writes to the sink's topic and reads the external system. Also checks that no offset is committed before its record is stored.</summary>
 internal sealed class SinkDeliveryCheck(ConnectorHarness harness, SinkConformanceOptions options) : DeliveryCheck(harness, options)
 {
-    private const string Invalid = "invalid";
+    private const string Invalid = MarkedRecords.InvalidPrefix;
 
     private readonly string _topic = options.Config.GetValueOrDefault("topics")?.Split(',')[0].Trim()
         ?? throw new ArgumentException("The configuration of a sink must set topics.", nameof(options));
@@ -23,20 +23,21 @@ internal sealed class SinkDeliveryCheck(ConnectorHarness harness, SinkConformanc
 
     protected override Task PrepareAsync() => Harness.CreateTopicAsync(_topic, _partitions.Length);
 
-    protected override Task WriteAsync(IReadOnlyList<string> ids)
+    public override Task WriteAsync(IReadOnlyList<string> ids)
     {
         var records = new List<ProducerRecord<byte[]?, byte[]?>>();
         foreach (var id in ids)
         {
             var partition = records.Count % _partitions.Length;
             _partitions[partition].Add(id);
-            records.Add(new(_topic, null, Encoding.UTF8.GetBytes(options.Value(id))) { Partition = partition });
+            var value = MarkedRecords.IsInvalid(id) && options.InvalidValue is { } invalid ? invalid : options.Value(id);
+            records.Add(new(_topic, null, Encoding.UTF8.GetBytes(value)) { Partition = partition });
         }
 
         return Harness.ProduceAsync(records);
     }
 
-    protected override async Task<Dictionary<string, int>> ReadAsync()
+    public override async Task<Dictionary<string, int>> ReadAsync()
     {
         // Offsets first: a record that they cover must be in any later read.
         List<string> committed = [];
@@ -47,7 +48,7 @@ internal sealed class SinkDeliveryCheck(ConnectorHarness harness, SinkConformanc
         }
 
         var stored = CountIds(await options.Read());
-        if (committed.FindAll(id => id != Invalid && !stored.ContainsKey(id)) is not { Count: > 0 } unstored)
+        if (committed.FindAll(id => !MarkedRecords.IsMarked(id) && !stored.ContainsKey(id)) is not { Count: > 0 } unstored)
             return stored;
         throw Harness.Failure(
             $"Offsets were committed for records that are not stored, so a crash would lose them: {List(unstored)}. "

@@ -23,8 +23,8 @@ internal sealed class SourceDeliveryCheck(ConnectorHarness harness, SourceConfor
         }
     }
 
-    protected override Task WriteAsync(IReadOnlyList<string> ids) => options.Write(ids);
+    public override Task WriteAsync(IReadOnlyList<string> ids) => options.Write(ids);
 
-    protected override async Task<Dictionary<string, int>> ReadAsync() =>
+    public override async Task<Dictionary<string, int>> ReadAsync() =>
         CountIds((await _reader.ReadAsync()).Select(record => Encoding.UTF8.GetString(record.Value ?? [])));
 }

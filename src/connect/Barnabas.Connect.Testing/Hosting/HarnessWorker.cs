@@ -4,6 +4,7 @@ using Barnabas.Connect.Herding;
 using Barnabas.Connect.Plugins;
 using Barnabas.Connect.Predicates;
 using Barnabas.Connect.Sdk;
+using Barnabas.Connect.Testing.Conformance;
 using Barnabas.Connect.Transforms;
 using Barnabas.Connect.Worker;
 using Barnabas.Transport;
@@ -91,7 +92,7 @@ internal sealed class HarnessWorker(WorkerConfig config, PluginMonitor monitor) 
                 []
             )
         );
-        foreach (var factory in factories)
+        foreach (var factory in factories.Append(() => new MarkedRecords()))
         {
             var sample = factory();
             var name = sample.GetType().FullName!;
