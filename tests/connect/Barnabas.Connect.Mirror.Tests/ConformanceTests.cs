@@ -28,6 +28,7 @@ public sealed class ConformanceTests
                 BootstrapConfig = target => new Dictionary<string, string> { ["target.cluster.bootstrap.servers"] = target },
                 UnresponsiveConfig = endpoint => new Dictionary<string, string> { ["source.cluster.bootstrap.servers"] = endpoint.ToString() },
                 ChecksOutage = true,
+                Seeds = TestSeeds.Range(1),
                 Topic = "a.t",
                 Write = ids => Task.WhenAll(ids.Select(id => producer.ProduceAsync(new("t", null, id)))),
             }

@@ -12,6 +12,7 @@ public sealed class SinkTests(MongoServer server)
     public async Task The_sink_passes_the_conformance_checks()
     {
         var database = await server.NewDatabaseAsync();
+        var newField = "";
         await ConnectorConformance.CheckSinkAsync(
             () => new MongoSinkConnector(),
             new()
@@ -19,8 +20,10 @@ public sealed class SinkTests(MongoServer server)
                 Config = server.SinkConfig(database),
                 UnresponsiveConfig = address => server.SinkConfig(database, $"connection.uri=mongodb://{address}/?serverSelectionTimeoutMS=500"),
                 ChecksOutage = true,
+                Seeds = TestSeeds.Range(1),
+                Reshape = () => Task.FromResult(newField = ", \"firmware\": 1.2"),
                 InvalidValue = "not json",
-                Value = id => $"{{\"name\": \"{id}\"}}",
+                Value = id => $"{{\"name\": \"{id}\"{newField}}}",
                 Read = async () => (await database.ReadAsync()).Select(JsonOf),
             }
         );

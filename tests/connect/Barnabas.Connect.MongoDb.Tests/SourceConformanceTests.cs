@@ -10,6 +10,7 @@ public sealed class SourceConformanceTests(MongoServer server)
     {
         var database = await server.NewDatabaseAsync();
         var now = (await database.RunCommandAsync<BsonDocument>(new BsonDocument("ping", 1)))["operationTime"].AsBsonTimestamp.Timestamp;
+        var newField = "";
         await ConnectorConformance.CheckSourceAsync(
             () => new MongoSourceConnector(),
             new()
@@ -18,8 +19,10 @@ public sealed class SourceConformanceTests(MongoServer server)
                 UnresponsiveConfig = address => server.SourceConfig(database, $"connection.uri=mongodb://{address}/?serverSelectionTimeoutMS=500"),
                 ChecksOutage = true,
                 Harness = new() { ExactlyOnce = true },
+                Seeds = TestSeeds.Range(1),
+                Reshape = () => Task.FromResult(newField = ", firmware: 1.2"),
                 Topic = $"{database.Name}.t",
-                Write = ids => database.InsertAsync(ids.Select(id => $"{{name: '{id}'}}")),
+                Write = ids => database.InsertAsync(ids.Select(id => $"{{name: '{id}'{newField}}}")),
             }
         );
     }

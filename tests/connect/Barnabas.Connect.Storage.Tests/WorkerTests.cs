@@ -23,8 +23,25 @@ public sealed class WorkerTests : IDisposable
                 Read = () => Task.FromResult(_datasets.Lines("topics/t")),
                 UnresponsiveConfig = endpoint => new Dictionary<string, string> { ["store.url"] = $"webhdfs://{endpoint}" },
                 ChecksOutage = true,
+                Seeds = TestSeeds.Range(1),
             }
         );
+
+    [Fact]
+    public async Task The_status_names_the_settings_that_buffered_records_wait_for_and_counts_ignored_tombstones()
+    {
+        await using var connect = await ConnectorHarness.StartAsync(() => new StorageSinkConnector(SinkFlavor.S3, TimeProvider.System));
+        await connect.ProduceAsync("t", "a", "b", "c", null, "d");
+        await connect.ConfigureAsync(TaskDriver.Config($"store.url={_datasets.Url}", "topics=t", "flush.size=3", "behavior.on.null.values=ignore"));
+
+        await connect.WaitUntilAsync("one record is buffered", () =>
+            connect.Status?.Tasks.GetValueOrDefault(0)?.Records is { Read: 5, Delivered: 3, Skipped: 1, Buffered: 1 }
+        );
+
+        var counts = connect.Status!.Tasks[0].Records!;
+        Assert.Matches(@"^3 records .*flush\.size.*rotate\.schedule\.interval\.ms", counts.BufferWaitsFor);
+        Assert.Contains("behavior.on.null.values", counts.LastSkipReason, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_store_outage_is_reported_until_writes_succeed_and_an_offset_reset_stores_the_records_again()

@@ -106,6 +106,16 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
             id = 0,
             state = IsBlocked ? "RUNNING" : "FAILED",
             waits_for = IsBlocked ? "Cannot connect with " + Config["connection.password"] : null,
+            records = new
+            {
+                read = 7,
+                delivered = 4,
+                filtered = 0,
+                dead_lettered = 2,
+                skipped = 1,
+                buffered = 0,
+                last_skip_reason = "Rejected " + Config["connection.password"],
+            },
             worker_id = "w:1",
             trace = IsBlocked ? null : Quote(Config) + "\nBad header MARKER-header, login MARKER-jaas, MARKER-query",
         };

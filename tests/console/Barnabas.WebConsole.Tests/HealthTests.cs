@@ -86,10 +86,9 @@ public sealed class HealthTests
         var admin = await console.SignInAsync("admin");
         Assert.True(await HasProblemAsync(ProblemKind.ConnectorBlocked));
         var list = (await console.SendAsync(admin, "GET", "/api/connect/connectors?expand=info&expand=status")).Text;
-        Assert.Equal(
-            "Cannot connect with [hidden]",
-            JsonSerializer.Deserialize(list, ConsoleJson.Default.Connectors)![FakeConnect.Name].Status.Tasks[0].WaitsFor
-        );
+        var task = JsonSerializer.Deserialize(list, ConsoleJson.Default.Connectors)![FakeConnect.Name].Status.Tasks[0];
+        Assert.Equal("Cannot connect with [hidden]", task.WaitsFor);
+        Assert.Equal(new RecordCounts(7, 4, 0, 2, 1, 0) { LastSkipReason = "Rejected [hidden]" }, task.Records);
         console.Connect.ClusterId = "other";
         console.Clock.Skip(TimeSpan.FromSeconds(3));
         Assert.True(await HasProblemAsync(ProblemKind.ConnectUnreachable));

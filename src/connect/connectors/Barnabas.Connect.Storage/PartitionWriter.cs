@@ -124,7 +124,11 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         {
             services.Context.Skip(record, "The record is a tombstone, and behavior.on.null.values is ignore.");
         }
-        else if (!_log.Progress.Covers(record.Offset))
+        else if (_log.Progress.Covers(record.Offset))
+        {
+            services.Context.Skip(record, "The record's offset is already stored, according to the sink's commit log.");
+        }
+        else
         {
             try
             {

@@ -39,6 +39,9 @@ public sealed record WorkStatus(int Id, string State, [property: JsonPropertyNam
     [JsonPropertyName("waits_since")]
     public string? WaitsSince { get; init; }
 
+    /// <summary>The record counts of a task, or null. Only Barnabas workers report them.</summary>
+    public RecordCounts? Records { get; init; }
+
     /// <summary>The message of the root cause in the stack trace.</summary>
     public string? Reason
     {
@@ -54,6 +57,28 @@ public sealed record WorkStatus(int Id, string State, [property: JsonPropertyNam
             return line.IndexOf(": ", StringComparison.Ordinal) is > 0 and var at && !line.AsSpan(0, at).Contains(' ') ? line[(at + 2)..] : line;
         }
     }
+}
+
+/// <summary>The outcomes of the records that a task has read since it started.</summary>
+/// <param name="Read">The sum of the other counts.</param>
+/// <param name="Delivered">The records that the destination has stored.</param>
+/// <param name="Filtered">The records that a transform has dropped.</param>
+/// <param name="DeadLettered">The records in the dead letter topic.</param>
+/// <param name="Skipped">The records that were discarded or ignored.</param>
+/// <param name="Buffered">The records that have no outcome yet.</param>
+public sealed record RecordCounts(long Read, long Delivered, long Filtered, [property: JsonPropertyName("dead_lettered")] long DeadLettered, long Skipped, long Buffered)
+{
+    /// <summary>The reason for the latest skipped or dead-lettered record, or null.</summary>
+    [JsonPropertyName("last_skip_reason")]
+    public string? LastSkipReason { get; init; }
+
+    /// <summary>The time of that record's failure, in ISO 8601 format.</summary>
+    [JsonPropertyName("last_skip_at")]
+    public string? LastSkipAt { get; init; }
+
+    /// <summary>The event that the buffered records wait for, or null.</summary>
+    [JsonPropertyName("buffer_waits_for")]
+    public string? BufferWaitsFor { get; init; }
 }
 
 /// <summary>An installed connector plugin.</summary>

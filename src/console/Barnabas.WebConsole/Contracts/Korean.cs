@@ -25,6 +25,10 @@ internal static class Korean
             ["Apply"] = "적용",
             ["Archived"] = "아카이브됨",
             ["Automatic if blank"] = "비워 두면 키에 따라 결정",
+            ["{0} read · {1} delivered · {2} filtered · {3} dead-lettered · {4} skipped · {5} buffered"] =
+                "읽음 {0} · 전달 {1} · 필터링 {2} · 데드 레터 {3} · 건너뜀 {4} · 버퍼 {5}",
+            ["Buffered records wait for: {0}"] = "버퍼의 레코드가 기다리는 조건: {0}",
+            ["Latest skip, at {0}: {1}"] = "마지막으로 건너뛴 이유({0}): {1}",
             ["Blocked since {0}."] = "{0}부터 대기 중입니다.",
             ["Broker {0}"] = "브로커 {0}",
             ["Brokers"] = "브로커",

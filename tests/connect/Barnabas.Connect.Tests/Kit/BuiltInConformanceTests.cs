@@ -3,6 +3,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Net;
 using Barnabas.Connect.File;
+using Barnabas.Connect.Http.Sink;
 using Barnabas.Connect.Http.Source;
 using Barnabas.Connect.Jdbc.Sink;
 using Barnabas.Connect.Jdbc.Source;
@@ -43,6 +44,7 @@ public sealed class FileConformanceTests : IDisposable
                 Topic = "lines",
                 Write = ids => System.IO.File.AppendAllLinesAsync(Lines, ids),
                 Disrupt = MoveFolderAsync,
+                Seeds = TestSeeds.Range(1),
                 Harness = new() { ExactlyOnce = exactlyOnce },
             }
         );
@@ -56,6 +58,7 @@ public sealed class FileConformanceTests : IDisposable
                 Config = new Settings { ["file"] = Lines, ["topics"] = "lines" },
                 Read = async () => System.IO.File.Exists(Lines) ? await System.IO.File.ReadAllLinesAsync(Lines) : [],
                 Disrupt = MoveFolderAsync,
+                Seeds = TestSeeds.Range(1),
             }
         );
 
@@ -80,6 +83,7 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
     {
         var (url, connection) = await OpenAsync(dialect);
         await using var database = connection;
+        await QueryAsync(database, "create table others(id integer not null primary key)");
         var rows = 0;
         await ConnectorConformance.CheckSourceAsync(
             () => new JdbcSourceConnector(),
@@ -89,17 +93,20 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
                 {
                     ["connection.url"] = url,
                     ["connection.user"] = "postgres",
-                    ["table.whitelist"] = "items",
+                    ["table.whitelist"] = "items,others",
                     ["mode"] = "incrementing",
                     ["incrementing.column.name"] = "id",
                     ["topic.prefix"] = "db-",
                     ["poll.interval.ms"] = "20",
                 },
                 Topic = "db-items",
-                Write = ids => QueryAsync(database, $"insert into items values {string.Join(", ", ids.Select(id => $"({++rows}, '{id}')"))}"),
+                Write = ids => QueryAsync(database, $"insert into items(id, name) values {string.Join(", ", ids.Select(id => $"({++rows}, '{id}')"))}"),
                 UnresponsiveConfig = dialect == "postgresql" ? Unresponsive : null,
                 ChecksOutage = dialect == "postgresql",
-                Disrupt = () => RenameAsync(database),
+                Disrupt = () => RenameAsync(database, "items"),
+                DisruptPartition = () => RenameAsync(database, "others"),
+                Reshape = () => QueryAsync(database, "alter table items add firmware text"),
+                Seeds = TestSeeds.Range(1),
                 Harness = new() { ExactlyOnce = exactlyOnce },
             }
         );
@@ -134,18 +141,49 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
                 Read = () => QueryAsync(database, "select name from items"),
                 UnresponsiveConfig = dialect == "postgresql" ? Unresponsive : null,
                 ChecksOutage = dialect == "postgresql",
-                Disrupt = () => RenameAsync(database),
+                Disrupt = () => RenameAsync(database, "items"),
+                Seeds = TestSeeds.Range(1),
                 Harness = new() { ExactlyOnce = true },
+            }
+        );
+    }
+
+    [Fact]
+    public async Task Sink_accounts_for_inserts_of_plain_JSON()
+    {
+        var (url, connection) = await OpenAsync("postgresql");
+        await using var database = connection;
+        await QueryAsync(database, "create table readings(name text not null, temperature float8)");
+        var newField = "";
+        await ConnectorConformance.CheckSinkAsync(
+            () => new JdbcSinkConnector(),
+            new()
+            {
+                Config = new Settings
+                {
+                    ["connection.url"] = url,
+                    ["connection.user"] = "postgres",
+                    ["topics"] = "readings",
+                    ["value.converter"] = "org.apache.kafka.connect.json.JsonConverter",
+                    ["value.converter.schemas.enable"] = "false",
+                    ["auto.evolve"] = "true",
+                    ["retry.backoff.ms"] = "100",
+                },
+                Value = id => $$"""{"name":"{{id}}","temperature":20.5{{newField}}}""",
+                InvalidValue = """{"temperature":20.5}""",
+                Read = () => QueryAsync(database, "select name from readings"),
+                Reshape = () => Task.FromResult(newField = ",\"firmware\":\"1.2\""),
+                Seeds = TestSeeds.Range(1),
             }
         );
     }
 
     private static Settings Unresponsive(IPEndPoint endpoint) => new() { ["connection.url"] = $"jdbc:postgresql://{endpoint}/shop" };
 
-    private static async Task<Func<Task>> RenameAsync(DbConnection database)
+    private static async Task<Func<Task>> RenameAsync(DbConnection database, string table)
     {
-        await QueryAsync(database, "alter table items rename to renamed");
-        return () => QueryAsync(database, "alter table renamed rename to items");
+        await QueryAsync(database, $"alter table {table} rename to renamed");
+        return () => QueryAsync(database, $"alter table renamed rename to {table}");
     }
 
     private static async Task<IEnumerable<string>> QueryAsync(DbConnection database, string statement)
@@ -172,15 +210,18 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
     }
 }
 
-/// <summary>The HTTP source passes the conformance check. The check of the sink is <see cref="Example.WebhookTests"/>.</summary>
+/// <summary>The HTTP connectors pass the conformance check.</summary>
 public sealed class HttpConformanceTests
 {
     [Fact]
     public async Task Source_conforms()
     {
         var items = new ConcurrentQueue<string>();
-        await using var server = await HttpPeer.StartAsync(_ =>
-            new(200, $"[{string.Join(',', items.Select((name, index) => $$"""{"id":{{index + 1}},"name":"{{name}}"}"""))}]")
+        var (isBroken, newField) = (false, "");
+        await using var server = await HttpPeer.StartAsync(request =>
+            request.Path.EndsWith("other", StringComparison.Ordinal)
+                ? new(isBroken ? 404 : 200, "[]")
+                : new(200, $"[{string.Join(',', items.Select((name, index) => $$"""{"id":{{index + 1}},"name":"{{name}}"{{newField}}}"""))}]")
         );
         await ConnectorConformance.CheckSourceAsync(
             () => new HttpSourceConnector(),
@@ -188,7 +229,8 @@ public sealed class HttpConformanceTests
             {
                 Config = new Settings
                 {
-                    ["url"] = server.Url,
+                    ["url"] = server.Url + "{Name}",
+                    ["entity.names"] = "items,other",
                     ["topic.name.pattern"] = "items",
                     ["request.interval.ms"] = "20",
                     ["http.offset.mode"] = "INCREASING",
@@ -201,8 +243,34 @@ public sealed class HttpConformanceTests
                         items.Enqueue(id);
                     return Task.CompletedTask;
                 },
-                UnresponsiveConfig = endpoint => new Settings { ["url"] = $"http://{endpoint}/" },
+                UnresponsiveConfig = endpoint => new Settings { ["url"] = $"http://{endpoint}/{{Name}}" },
                 ChecksOutage = true,
+                DisruptPartition = () =>
+                {
+                    isBroken = true;
+                    return Task.FromResult<Func<Task>>(() => Task.FromResult(isBroken = false));
+                },
+                Reshape = () => Task.FromResult(newField = ",\"firmware\":\"1.2\""),
+                Seeds = TestSeeds.Range(1),
+            }
+        );
+    }
+
+    // Status 500 does not show whether the record or the server is at fault.
+    [Theory]
+    [InlineData(400)]
+    [InlineData(500)]
+    public async Task Sink_conforms(int status)
+    {
+        await using var server = await HttpPeer.StartAsync(request => new(request.Body == "invalid" ? status : 204, ""));
+        await ConnectorConformance.CheckSinkAsync(
+            () => new HttpSinkConnector(),
+            new()
+            {
+                Config = new Settings { ["http.api.url"] = server.Url, ["topics"] = "alerts", ["retry.backoff.ms"] = "1" },
+                Read = () => Task.FromResult(server.Requests.Select(request => request.Body)),
+                InvalidValue = "invalid",
+                Seeds = TestSeeds.Range(1),
             }
         );
     }
@@ -232,6 +300,7 @@ public sealed class MqttConformanceTests
                 },
                 UnresponsiveConfig = Unresponsive,
                 ChecksOutage = true,
+                Seeds = TestSeeds.Range(1),
             }
         );
     }
@@ -249,7 +318,7 @@ public sealed class MqttConformanceTests
         };
         await client.SubscribeAsync("items", MqttQualityOfServiceLevel.AtLeastOnce);
         var config = Login(server);
-        config["topics"] = "items";
+        (config["topics"], config["mqtt.max.message.bytes"]) = ("items", "1024");
         var markers = 0;
         await ConnectorConformance.CheckSinkAsync(
             () => new MqttSinkConnector(),
@@ -265,6 +334,8 @@ public sealed class MqttConformanceTests
                     await TestWorker.AwaitAsync("the marker arrives", () => Task.FromResult(received.Contains(marker)));
                     return received;
                 },
+                InvalidValue = new string('x', 2000),
+                Seeds = TestSeeds.Range(1),
                 UnresponsiveConfig = Unresponsive,
                 ChecksOutage = true,
             }

@@ -44,6 +44,10 @@ public sealed class ConformanceFaultTests : IDisposable
     [InlineData(Fault.RepeatsRecords, "Records were delivered more than once after the start")]
     public Task A_faulty_exactly_once_sink_fails(Fault fault, string message) => FailsAsync(message, CheckSinkAsync(fault, new() { ExactlyOnce = true }));
 
+    [Fact]
+    public Task A_sink_with_wrong_counts_fails() =>
+        FailsAsync("reports 0 delivered", CheckSinkAsync(Fault.SkipsStoredRecords, new() { Timeout = TimeSpan.FromSeconds(8) }));
+
     private static async Task FailsAsync(string message, Task check)
     {
         var error = await Assert.ThrowsAsync<ConnectorTestException>(() => check);
@@ -78,6 +82,7 @@ public sealed class ConformanceFaultTests : IDisposable
             {
                 Config = new Settings { ["topics"] = "items" },
                 Read = () => Task.FromResult<IEnumerable<string>>(_items),
+                Seeds = [TestSeeds.First],
                 Harness = harness,
             }
         );

@@ -26,6 +26,7 @@ public enum Fault
     RemovesBeforeStored,
     FlushesOnlyOnStop,
     RepeatsRecords,
+    SkipsStoredRecords,
 }
 
 /// <summary>Copies a queue to the topic <c>items</c>.</summary>
@@ -133,6 +134,8 @@ internal sealed class MemorySink(ConcurrentQueue<string> items, Fault fault) : S
         {
             foreach (var record in fault == Fault.RepeatsRecords ? records.Concat(records) : records)
             {
+                if (fault == Fault.SkipsStoredRecords)
+                    _context!.Skip(record, "The record is stored anyway.");
                 if (record.Value is "bad")
                     await _context!.Errants!.ReportAsync(record, new DataException("The value is bad."));
                 else
