@@ -88,12 +88,12 @@ public sealed class RecordCountsTests
         var retry = new PutRetry(TimeProvider.System);
         var record = new SinkRecord { Topic = "t", OriginalTopic = "t", OriginalPartition = 0, Offset = 0 };
 
-        retry.OnUnfinished(readsAhead: true, hasProgressed: false);
+        retry.OnUnfinished(readsAhead: true);
 
         Assert.Equal(4999, retry.CapacityOf([record]));
         Assert.Equal(0, retry.CapacityOf([.. Enumerable.Repeat(record, 5000)]));
         Assert.Equal(0, retry.CapacityOf([record with { SizeInBytes = 32 << 20 }]));
-        retry.OnUnfinished(readsAhead: false, hasProgressed: false);
+        retry.OnUnfinished(readsAhead: false);
         Assert.Equal(0, retry.CapacityOf([record]));
     }
 

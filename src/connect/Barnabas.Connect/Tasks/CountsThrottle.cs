@@ -14,6 +14,9 @@ internal sealed class CountsThrottle
     private RecordCounts _sampled = new();
     private RecordCounts _written = new();
 
+    /// <summary>Records counts that were written together with a change of state.</summary>
+    public void OnWritten(RecordCounts counts) => _written = counts;
+
     /// <summary>Returns whether to write a sample.</summary>
     /// <param name="counts">The sample.</param>
     /// <param name="elapsed">The time since the previous sample.</param>

@@ -9,12 +9,11 @@ internal sealed class PutRetry(TimeProvider time)
     private const int MaxRecords = 5_000;
     private const long MaxBytes = 32 * 1024 * 1024;
 
-    // A destination that rejects every record must not get the growing batch in a tight loop.
+    // Neither the destination nor the status topic must get the results of a growing batch in a tight loop.
     private static readonly TimeSpan ReadAheadDelay = TimeSpan.FromSeconds(1);
 
     private long? _endedAt;
     private bool _readsAhead;
-    private bool _hasProgressed;
     private bool _hasNewRecords;
 
     /// <summary>Whether the last put ended without accepting its whole batch.</summary>
@@ -22,10 +21,7 @@ internal sealed class PutRetry(TimeProvider time)
 
     public void OnFinished() => _endedAt = null;
 
-    /// <param name="readsAhead">Whether the sink has requested later records.</param>
-    /// <param name="hasProgressed">Whether the put has acknowledged a record.</param>
-    public void OnUnfinished(bool readsAhead, bool hasProgressed) =>
-        (_endedAt, _readsAhead, _hasProgressed, _hasNewRecords) = (time.GetTimestamp(), readsAhead, hasProgressed, false);
+    public void OnUnfinished(bool readsAhead) => (_endedAt, _readsAhead, _hasNewRecords) = (time.GetTimestamp(), readsAhead, false);
 
     public void OnRecords() => _hasNewRecords = true;
 
@@ -38,7 +34,7 @@ internal sealed class PutRetry(TimeProvider time)
     /// <summary>The time until the next put; zero or negative if it is due.</summary>
     public TimeSpan Remaining(TimeSpan retryDelay)
     {
-        if (_endedAt is not { } endedAt || (_hasNewRecords && _hasProgressed))
+        if (_endedAt is not { } endedAt)
             return TimeSpan.Zero;
         return (_hasNewRecords && ReadAheadDelay < retryDelay ? ReadAheadDelay : retryDelay) - time.GetElapsedTime(endedAt);
     }

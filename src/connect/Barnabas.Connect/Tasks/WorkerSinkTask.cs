@@ -313,7 +313,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _problems.PutEnded(retriableError);
         if (retriableError is not null || _context.IsPutIncomplete)
         {
-            OnUnfinishedPut(count, hasProgressed: _batch.Records.Count < offered.Count);
+            OnUnfinishedPut(count);
             return;
         }
 
@@ -329,9 +329,9 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _batch.Clear();
     }
 
-    private void OnUnfinishedPut(int count, bool hasProgressed)
+    private void OnUnfinishedPut(int count)
     {
-        _retry.OnUnfinished(_context.IsReadAheadRequested, hasProgressed);
+        _retry.OnUnfinished(_context.IsReadAheadRequested);
         Records.BufferWaitsFor(Acceptance);
         var duration = Time.GetElapsedTime(_lastPoll.EndedAt);
         if (_pollSize.OnFailedPut(count, duration))

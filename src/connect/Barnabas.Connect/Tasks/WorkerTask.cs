@@ -379,7 +379,9 @@ public abstract class WorkerTask
         if (_reported == (state, waiting))
             return;
         _reported = (state, waiting);
-        _listener.OnCounts(Id, Records.Snapshot(), precedesState: true);
+        var counts = Records.Snapshot();
+        _throttle.OnWritten(counts);
+        _listener.OnCounts(Id, counts, precedesState: true);
         _listener.OnState(Id, state, state == RunState.Failed ? _failureToReport : null, waiting);
     }
 }

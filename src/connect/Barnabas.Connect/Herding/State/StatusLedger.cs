@@ -41,15 +41,15 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
             (trace, waiting) = (trace ?? waiting.Reason, null);
         else if (waiting is { IsPartial: true })
             trace ??= waiting.Reason;
-        if (
-            _owned.TryGetValue(key, out var last)
-            && (last.State, last.Trace, last.Waiting, last.Progress, last.Records) == (state, trace, waiting, progress, counts)
-        )
+        var hasSameState = _owned.TryGetValue(key, out var last) && (last.State, last.Trace, last.Waiting, last.Progress) == (state, trace, waiting, progress);
+        if (hasSameState && last!.Records == counts)
             return;
-        _writtenSinceAudit.Add(key);
-        actions.Add(
-            new WriteStatus(key, _owned[key] = Create(view, key, state) with { Trace = trace, Waiting = waiting, Progress = progress, Records = counts })
-        );
+        var status = _owned[key] = Create(view, key, state) with { Trace = trace, Waiting = waiting, Progress = progress, Records = counts };
+        if (!hasSameState)
+            _writtenSinceAudit.Add(key);
+
+        // New counts alone must not overwrite a successor's status, which Apache Kafka's workers would not restore.
+        actions.Add(new WriteStatus(key, status, OnlyIfOwn: hasSameState));
     }
 
     /// <summary>Stops rewriting a missing or overwritten status, until this worker reports that status again.</summary>
