@@ -50,8 +50,9 @@ public sealed class OutageTests(MongoServer server)
         {
             await task.PutAsync([At(1)], default);
             var stop = await Record.ExceptionAsync(() => task.PutAsync([At(2)], new CancellationToken(canceled: true)));
-            Assert.True(stop is null or Errors.RetriableException, $"{stop}");
-            Assert.Equal(1, (await task.PreCommitAsync(new Dictionary<TopicPartition, long> { [partition] = 3 }, default))[partition]);
+            Assert.True(stop is OperationCanceledException or Errors.RetriableException, $"{stop}");
+            Assert.True(task.CanPreCommitAfterFailure);
+            Assert.Equal(1, (await task.PreCommitAsync(new Dictionary<TopicPartition, long> { [partition] = 2 }, default))[partition]);
             await task.StopAsync();
         });
 

@@ -86,7 +86,13 @@ public sealed class RecordCountsTests
     public void Reading_ahead_ends_at_a_limit_of_records_or_bytes()
     {
         var retry = new PutRetry(TimeProvider.System);
-        var record = new SinkRecord { Topic = "t", OriginalTopic = "t", OriginalPartition = 0, Offset = 0 };
+        var record = new SinkRecord
+        {
+            Topic = "t",
+            OriginalTopic = "t",
+            OriginalPartition = 0,
+            Offset = 0,
+        };
 
         retry.OnUnfinished(readsAhead: true);
 

@@ -19,9 +19,18 @@ public sealed class SourceDeadLetterTests
         var schema = SchemaBuilder.Struct().Field("n", Schema.Int32).Build();
         using var script = Once(
             Record(1, "valid"),
-            Record(2, "{nan") with { Defect = "The response is not JSON." },
-            Record(3, new Struct(schema).Put("n", 7)) with { ValueSchema = schema },
-            Record(4, new string('x', 2_000_000)) with { Defect = "The response is too large." }
+            Record(2, "{nan") with
+            {
+                Defect = "The response is not JSON.",
+            },
+            Record(3, new Struct(schema).Put("n", 7)) with
+            {
+                ValueSchema = schema,
+            },
+            Record(4, new string('x', 2_000_000)) with
+            {
+                Defect = "The response is too large.",
+            }
         );
         await using var connect = await StartAsync(script, exactlyOnce);
 
@@ -30,7 +39,8 @@ public sealed class SourceDeadLetterTests
         );
 
         Assert.Equal(["{nan", """{"n":7}"""], await connect.ReadValuesAsync("dead", 2));
-        var headers = (await connect.ReadDeadLettersAsync(2))[0].Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!.Value.Span));
+        var headers = (await connect.ReadDeadLettersAsync(2))[0]
+            .Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!.Value.Span));
         Assert.Equal("""{"position":2}""", headers["__connect.errors.source.offset"]);
         Assert.Equal(("out", "TASK_POLL"), (headers["__connect.errors.target.topic"], headers["__connect.errors.stage"]));
     }
@@ -88,7 +98,13 @@ public sealed class SourceDeadLetterTests
         var connect = await ConnectorHarness.StartAsync(ScriptedPlugins.All.Single(plugin => plugin.IsSource).Create, new() { ExactlyOnce = exactlyOnce });
         await using var admin = new AdminClient(new() { BootstrapServers = [connect.BootstrapServers] });
         foreach (var topic in compacted)
-            await admin.CreateTopicsAsync([new NewTopic { Name = topic, Configs = new Dictionary<string, string?> { ["cleanup.policy"] = "compact" } }]);
+            await admin.CreateTopicsAsync([
+                new NewTopic
+                {
+                    Name = topic,
+                    Configs = new Dictionary<string, string?> { ["cleanup.policy"] = "compact" },
+                },
+            ]);
         await connect.ConfigureAsync(
             new Dictionary<string, string>
             {

@@ -65,7 +65,9 @@ internal sealed class AccountingCheck(DeliveryCheck delivery, ConnectorHarness h
     {
         yield return ("a bad first record", () => ReplaceTaskAsync(harness.RestartAsync, WriteInvalidAloneAsync));
         yield return ("a bad record alone", WriteInvalidAloneAsync);
-        yield return ("bad records among valid ones", () => WriteMixedAsync(random, NextInvalid(), NextInvalid(), Id(MarkedRecords.FilteredPrefix, ++_filtered)));
+        yield return ("bad records among valid ones", () =>
+            WriteMixedAsync(random, NextInvalid(), NextInvalid(), Id(MarkedRecords.FilteredPrefix, ++_filtered))
+        );
         yield return ("a rebalance", () => ReplaceTaskAsync(harness.RebalanceAsync, delivery.WriteBatchAsync));
         yield return ("a recurring failure", () => FailRepeatedlyAsync(random));
         if (options.ChecksOutage)

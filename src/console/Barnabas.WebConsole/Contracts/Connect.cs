@@ -66,7 +66,14 @@ public sealed record WorkStatus(int Id, string State, [property: JsonPropertyNam
 /// <param name="DeadLettered">The records in the dead letter topic.</param>
 /// <param name="Skipped">The records that were discarded or ignored.</param>
 /// <param name="Buffered">The records that have no outcome yet.</param>
-public sealed record RecordCounts(long Read, long Delivered, long Filtered, [property: JsonPropertyName("dead_lettered")] long DeadLettered, long Skipped, long Buffered)
+public sealed record RecordCounts(
+    long Read,
+    long Delivered,
+    long Filtered,
+    [property: JsonPropertyName("dead_lettered")] long DeadLettered,
+    long Skipped,
+    long Buffered
+)
 {
     /// <summary>The reason for the latest skipped or dead-lettered record, or null.</summary>
     [JsonPropertyName("last_skip_reason")]

@@ -267,7 +267,12 @@ public sealed class HttpConformanceTests
             () => new HttpSinkConnector(),
             new()
             {
-                Config = new Settings { ["http.api.url"] = server.Url, ["topics"] = "alerts", ["retry.backoff.ms"] = "1" },
+                Config = new Settings
+                {
+                    ["http.api.url"] = server.Url,
+                    ["topics"] = "alerts",
+                    ["retry.backoff.ms"] = "1",
+                },
                 Read = () => Task.FromResult(server.Requests.Select(request => request.Body)),
                 InvalidValue = "invalid",
                 Seeds = TestSeeds.Range(1),
