@@ -85,6 +85,22 @@ public sealed class MySqlPlainJsonTests(MySqlServer server)
         Assert.Equal(["1|F", "2|K", "3|C"], await database.QueryAsync("select * from t order by id"));
     }
 
+    [Theory]
+    [InlineData("varchar(9)", "\"한'글\"", "\"b\"")]
+    [InlineData("bigint unsigned", "18446744073709551615", "18446744073709551614")]
+    [InlineData("datetime(3)", "\"2026-05-04T12:00:00.123Z\"", "1713763500123")]
+    [InlineData("enum('2','1')", "\"1\"", "\"2\"")]
+    public async Task An_upsert_of_varying_fields_keeps_keys_of_any_type_and_automatic_update_times(string type, string first, string second)
+    {
+        var database = await server.CreateDatabaseAsync(
+            $"create table t (id {type} primary key, a int default 7, seen datetime default '2001-01-01' on update now()) charset utf8mb4"
+        );
+        await using var sink = await TestSink.StartAsync(database, "insert.mode=upsert", "pk.mode=record_value", "pk.fields=id");
+        await PutAsync(sink, $$"""{"id":{{first}},"a":1,"seen":"2002-01-01"}""");
+        await PutAsync(sink, $$"""{"id":{{second}}}""", $$"""{"id":{{first}},"a":2}""", $$"""{"id":{{first}}}""");
+        Assert.Equal(["2|1", "7|0"], await database.QueryAsync("select a, year(seen) > 2002 from t order by a"));
+    }
+
     private static Task PutAsync(TestSink sink, params string[] values) =>
         sink.PutRecordsAsync([
             .. values.Select(json =>

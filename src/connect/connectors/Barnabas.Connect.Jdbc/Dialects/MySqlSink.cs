@@ -27,17 +27,20 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         + "AND event_manipulation = 'INSERT' AND action_timing = 'BEFORE'";
 
     private string? _keyCollation;
+    private bool _isMariaDb;
 
     public string PreciseTimestampType => "DATETIME(6)";
 
     bool ISinkDialect.NeedsEveryUpsert => true;
 
-    // ON DUPLICATE KEY UPDATE sees only the row that would be inserted, so it recognizes an absent value only if that is the only source of a null.
+    // ON DUPLICATE KEY UPDATE sees only the row that would be inserted. On MariaDB, a user variable tells it which values are absent. MySQL has deprecated
+    // such assignments, so there absence must be the only source of a null.
     Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) =>
         write.Mode switch
         {
             WriteMode.Update => Omission.Supported,
             WriteMode.Insert when column.DefaultSql is not null => Omission.Supported,
+            WriteMode.Upsert when _isMariaDb => column.DefaultSql is null || write.Keys[0].Target.IsGenerated ? Omission.Unsupported : Omission.Supported,
             WriteMode.Upsert when column.DefaultSql == "NULL" && !write.Table.ObservesAssignments => Omission.WithoutNulls,
             _ => Omission.Unsupported,
         };
@@ -50,11 +53,12 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
     {
         // Every CREATE TABLE and ALTER TABLE follows a lookup.
         await MySqlSession.ExecuteAsync(connection, $"SET sql_mode = '{StrictMode}'", cancellationToken);
+        _isMariaDb = connection.ServerVersion.Contains("MariaDB", StringComparison.Ordinal);
         var columns = await MySqlTableColumn.ReadAllAsync(connection, table, cancellationToken);
         if (columns.Count > 0)
         {
             // MariaDB reports a JSON column as LONGTEXT.
-            var mayHideJson = connection.ServerVersion.Contains("MariaDB", StringComparison.Ordinal) && columns.Exists(column => column.TypeName == "longtext");
+            var mayHideJson = _isMariaDb && columns.Exists(column => column.TypeName == "longtext");
             var checks = mayHideJson ? await QueryCatalogAsync(connection, ChecksQuery, table, cancellationToken) : [];
             var targets = columns.Select(column => TargetOf(column, holdsJson: checks.Contains($"json_valid({MySqlText.Identifier(column.Name)})")));
             return new TargetTable(MySqlText.Identifier(table), [.. targets])
@@ -146,7 +150,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         var running = Task.CompletedTask;
         try
         {
-            foreach (var statement in new MySqlStatements(write, new MySqlValues(zone, session.Offset), session.MaxPacketBytes).For(rows))
+            foreach (var statement in new MySqlStatements(write, new MySqlValues(zone, session.Offset), session.MaxPacketBytes, _isMariaDb).For(rows))
             {
                 await running;
                 running = checksCasts
@@ -193,12 +197,16 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         static string Quoted(string name) => MySqlText.AppendLiteral(new StringBuilder(), name).ToString();
     }
 
-    // The keyword DEFAULT differs from an omission for a generated key, and for an expression that refers to a column which is listed later.
+    // The keyword DEFAULT differs from an omission for a generated key, an ON UPDATE clause, and an expression that refers to a later column.
     private static string? DefaultSqlOf(MySqlTableColumn column) =>
         column switch
         {
             { Default: null } => column is { IsNullable: true, Extra: "" } ? "NULL" : null,
-            _ => column.IsAutoIncrement || column.Default.Contains('`', StringComparison.Ordinal) ? null : "DEFAULT",
+            _ => column.IsAutoIncrement
+            || column.Extra.Contains("on update", StringComparison.OrdinalIgnoreCase)
+            || column.Default.Contains('`', StringComparison.Ordinal)
+                ? null
+                : "DEFAULT",
         };
 
     private static bool HasVariableSize(Schema schema) =>

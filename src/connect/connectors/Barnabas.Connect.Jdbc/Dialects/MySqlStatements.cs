@@ -5,7 +5,7 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>Builds the SQL for one write. Groups the rows, in order, into multi-row requests that each fit in <c>max_allowed_packet</c>.</summary>
-internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long maxPacketBytes)
+internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long maxPacketBytes, bool assignsVariables)
 {
     // The first request is small, so that the server starts early. The next ones grow, so that a distant server needs few round trips.
     private const int FirstBatchCharacters = 32 * 1024;
@@ -19,6 +19,10 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
     // A longer condition can exceed the range optimizer's limits and scan the table.
     private const int MaxDeletesPerStatement = 500;
 
+    // Each row of an upsert sets this to one character per column, which is 0 if the row lacks the column.
+    private const string Flags = "@barnabas_columns";
+
+    private readonly bool _hasFlags = assignsVariables && write.Mode == WriteMode.Upsert && write.Values.Any(column => column.IsSometimesAbsent);
     private readonly WriteColumn[] _columns = [.. write.Columns];
     private readonly int[] _written = [.. Enumerable.Range(0, write.Columns.Count).Where(at => !write.Columns[at].Target.IsGenerated)];
     private readonly int[] _changed = [.. Enumerable.Range(write.Keys.Count, write.Values.Count).Where(at => !write.Columns[at].Target.IsGenerated)];
@@ -72,14 +76,27 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
     }
 
     private string UpsertAssignment(int at) =>
-        _columns[at].IsSometimesAbsent ? $"{Name(at)}=IFNULL(VALUES({Name(at)}),{Name(at)})" : $"{Name(at)}=VALUES({Name(at)})";
+        !_columns[at].IsSometimesAbsent ? $"{Name(at)}=VALUES({Name(at)})"
+        : _hasFlags ? string.Create(CultureInfo.InvariantCulture, $"{Name(at)}=IF(SUBSTR({Flags},{at + 1},1)='1',VALUES({Name(at)}),{Name(at)})")
+        : $"{Name(at)}=IFNULL(VALUES({Name(at)}),{Name(at)})";
 
     private void AppendValue(StringBuilder sql, object?[] row, int at)
     {
         if (row[at] is Absent)
             sql.Append(_columns[at].Target.DefaultSql);
+        else if (_hasFlags && at == 0)
+            AppendWithFlags(sql, row, at);
         else
             values.Append(sql, row[at], _columns[at]);
+    }
+
+    private void AppendWithFlags(StringBuilder sql, object?[] row, int at)
+    {
+        sql.Append("IF((").Append(Flags).Append(":='");
+        foreach (var value in row)
+            sql.Append(value is Absent ? '0' : '1');
+        values.Append(sql.Append("')='',NULL,"), row[at], _columns[at]);
+        sql.Append(')');
     }
 
     private void AppendRow(StringBuilder sql, object?[] row)
