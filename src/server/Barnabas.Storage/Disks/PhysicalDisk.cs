@@ -42,11 +42,14 @@ public sealed class PhysicalDisk : IDisk
             foreach (var info in new DirectoryInfo(path).EnumerateFileSystemInfos())
             {
                 var modified = new DateTimeOffset(info.LastWriteTimeUtc).ToUnixTimeMilliseconds();
-                entries.Add(info is FileInfo file ? new DiskEntry(file.Name, false, file.Length, modified) : new DiskEntry(info.Name, true, 0, modified));
+                // Reading the time has cached the status, or thrown for an I/O error. The entry may have been renamed or deleted before that.
+                if (info.Exists)
+                    entries.Add(info is FileInfo file ? new DiskEntry(file.Name, false, file.Length, modified) : new DiskEntry(info.Name, true, 0, modified));
             }
         });
         entries.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
-        return entries;
+        // A name that is replaced during the enumeration can appear twice.
+        return [.. entries.DistinctBy(static entry => entry.Name)];
     }
 
     /// <inheritdoc/>

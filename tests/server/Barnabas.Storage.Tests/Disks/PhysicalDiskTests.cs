@@ -26,6 +26,28 @@ public sealed class PhysicalDiskTests : DiskContract, IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
+    [Fact]
+    public async Task List_omits_files_that_are_renamed_or_deleted_meanwhile()
+    {
+        File.WriteAllText(Path.Combine(Root, "stable"), "x");
+        var changes = Task.Run(
+            () =>
+            {
+                for (var i = 0; i < 2000; i++)
+                {
+                    var path = Path.Combine(Root, $"{i}");
+                    File.WriteAllText(path, "x");
+                    Disk.Rename(path, path + ".deleted");
+                    Disk.DeleteFile(Path.Combine(Root, $"{i - 20}.deleted"));
+                }
+            },
+            TestContext.Current.CancellationToken
+        );
+        while (!changes.IsCompleted)
+            Assert.Equal(1, Assert.Single(Disk.List(Root), static entry => entry.Name == "stable").Length);
+        await changes;
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
