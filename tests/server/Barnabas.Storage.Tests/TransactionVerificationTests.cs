@@ -59,8 +59,29 @@ public sealed class TransactionVerificationTests : IDisposable
         Assert.Equal(ErrorCode.InvalidTxnState, AssertRejected(epoch: 0, sequence: 1, late));
     }
 
-    private VerificationGuard? Verify(short epoch, bool supportsEpochBump = true) =>
-        _log.MaybeStartTransactionVerification(Producer, 0, epoch, supportsEpochBump);
+    [Fact]
+    public void A_late_retry_of_an_ended_transaction_does_not_reject_the_next_transaction()
+    {
+        Append(epoch: 0, sequence: 0, Verify(epoch: 0, supportsEpochBump: false));
+        End(epoch: 0, transactionVersion: 0);
+        Verify(epoch: 0, supportsEpochBump: false, sequence: 0);
+
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, AssertRejected(epoch: 0, sequence: 2, Verify(epoch: 0, supportsEpochBump: false, sequence: 2)));
+        Append(epoch: 0, sequence: 1, Verify(epoch: 0, supportsEpochBump: false, sequence: 1));
+        Assert.Equal(3, _log.LogEndOffset);
+    }
+
+    [Fact]
+    public void A_batch_of_an_unknown_producer_does_not_overtake_one_that_is_being_verified()
+    {
+        var guard = Verify(epoch: 0, supportsEpochBump: false, sequence: 7);
+
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, AssertRejected(epoch: 0, sequence: 8, Verify(epoch: 0, supportsEpochBump: false, sequence: 8)));
+        Append(epoch: 0, sequence: 7, guard);
+    }
+
+    private VerificationGuard? Verify(short epoch, bool supportsEpochBump = true, int sequence = 0) =>
+        _log.MaybeStartTransactionVerification(Producer, sequence, epoch, supportsEpochBump);
 
     private void Append(short epoch, int sequence, VerificationGuard? guard) =>
         _log.AppendAsLeader(

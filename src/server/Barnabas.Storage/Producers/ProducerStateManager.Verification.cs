@@ -62,7 +62,8 @@ internal sealed partial class ProducerStateManager
             );
         }
 
-        if (batch.BaseSequence > verification.LowestSequence)
+        // The lowest sequence can be that of a late retry, which the log already has.
+        if (batch.BaseSequence > verification.LowestSequence && !IsInSequence(batch))
         {
             throw new KafkaException(
                 ErrorCode.OutOfOrderSequenceNumber,
