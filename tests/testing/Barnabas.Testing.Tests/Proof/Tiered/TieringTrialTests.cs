@@ -9,7 +9,11 @@ public sealed class TieringTrialTests
 
     /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
     public static TheoryData<int[]> Seeds() =>
-        [.. TestSeeds.Range(SeedCount, 205, 266, 337, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958).Chunk(2 * SeedCount)];
+        [
+            .. TestSeeds
+                .Range(SeedCount, 205, 266, 337, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958, 81000764)
+                .Chunk(2 * SeedCount),
+        ];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -32,9 +32,11 @@ internal sealed class UploadLedger(TieringTrial trial)
     internal void OnWritten(string key, byte[] content)
     {
         List<RecordBatch> batches = [.. RecordBatches.Enumerate(content)];
+        // Aiven's layout has the topic ID after the name, and an ID can begin like a partition's suffix.
+        var isLocalLayout = key.StartsWith("kafka-tiered-storage/", StringComparison.Ordinal);
         var partition = Enumerable
             .Range(0, Trial.Partitions)
-            .Single(index => key.Contains($"/{index}/", StringComparison.Ordinal) || key.Contains($"{Trial.Topic}-{index}-", StringComparison.Ordinal));
+            .Single(index => key.Contains(isLocalLayout ? $"/{Trial.Topic}-{index}-" : $"/{index}/", StringComparison.Ordinal));
         if (batches.Count > 0 && new Upload(IdOf(key)!.Value, partition, batches) is var upload && _uploads.TryAdd(upload.Id, upload))
             _unconfirmed.Add(upload);
     }
