@@ -33,7 +33,7 @@ internal sealed class S3Uploads(S3Connection s3)
 
     public async Task WriteAsync(string key, Stream content, CancellationToken cancellationToken)
     {
-        using var turn = _queue.Add(content.Length);
+        using var turn = _queue.Add(content.Length, content as ObservedContent);
         var isMultipart = _usesMultipart && content.Length > s3.Options.PartBytes;
         IOException? rejection = null;
         if (isMultipart && (rejection = await TryWritePartsAsync(key, content, turn, cancellationToken)) is null)

@@ -28,9 +28,9 @@ internal sealed class UploadQueue(string store, TimeProvider time, ILogger logge
     private TimeProvider Time => time;
 
     /// <summary>Adds an upload of a size, which the caller disposes when it has ended.</summary>
-    public Upload Add(long bytes)
+    public Upload Add(long bytes, ObservedContent? content = null)
     {
-        var upload = new Upload(this, bytes >= MinQueuedBytes);
+        var upload = new Upload(this, bytes >= MinQueuedBytes, content);
         lock (_uploads)
             _uploads.Add(upload);
         return upload;
@@ -71,7 +71,7 @@ internal sealed class UploadQueue(string store, TimeProvider time, ILogger logge
     }
 
     /// <summary>The place of one object in the queue.</summary>
-    internal sealed class Upload(UploadQueue queue, bool isQueued) : IDisposable
+    internal sealed class Upload(UploadQueue queue, bool isQueued, ObservedContent? content) : IDisposable
     {
         public long RemainingBytes { get; private set; }
 
@@ -93,13 +93,15 @@ internal sealed class UploadQueue(string store, TimeProvider time, ILogger logge
                 queue.Admit();
             }
 
+            content?.SetQueued(true);
             while (!turn.Task.IsCompleted)
             {
                 if (await Task.WhenAny(turn.Task, Task.Delay(PollInterval, queue.Time, cancellationToken)) == turn.Task)
-                    return;
+                    break;
                 cancellationToken.ThrowIfCancellationRequested();
                 queue.Poll(since);
             }
+            content?.SetQueued(false);
         }
 
         public void OnSent(int bytes)

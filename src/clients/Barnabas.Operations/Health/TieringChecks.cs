@@ -12,7 +12,7 @@ internal static class TieringChecks
     // A leader that only waits for the remote log metadata resumes earlier.
     private const long MaxComparisonMs = 15_000;
 
-    // Long enough for a large segment on a slow network, and for loading the metadata of a large cluster.
+    // Long enough for the verification of a large segment, and for loading the metadata of a large cluster.
     private const long MaxStalledMs = 15 * 60_000;
 
     public static IEnumerable<Finding?> Run(ClusterState cluster)

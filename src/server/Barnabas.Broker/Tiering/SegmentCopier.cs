@@ -4,6 +4,7 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage;
 using Barnabas.Storage.Tiered;
+using Barnabas.Tiering;
 using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Planning;
 
@@ -19,21 +20,14 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
 
     private readonly StoreHistoryCheck _history = new(context);
 
-    private volatile int _uploadCount;
-    private volatile bool _isQueued;
-
     /// <summary>The upload that has not finished, or null.</summary>
     public UploadAttempt? Attempt { get; private set; }
 
-    /// <summary>The number of finished uploads. Thread-safe.</summary>
-    public int UploadCount => _uploadCount;
-
-    /// <summary>Whether an upload waits for the quota or for other uploads. Thread-safe.</summary>
-    public bool IsQueued => _isQueued;
+    public UploadProgress Progress { get; } = new(context.Traffic.CountUploadStep);
 
     public async Task UploadAsync(LocalSegment local, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
     {
-        _isQueued = true;
+        Progress.IsQueued = true;
         try
         {
             var rate = context.Config.Current.GetLong("remote.log.manager.copy.max.bytes.per.second");
@@ -47,7 +41,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         }
         finally
         {
-            _isQueued = false;
+            Progress.IsQueued = false;
         }
     }
 
@@ -60,7 +54,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
 
     private async Task CopyAsync(UnifiedLog log, ReplicaView view, LocalSegment local, CancellationToken cancellation)
     {
-        _isQueued = false;
+        Progress.IsQueued = false;
         var startedAt = context.Time.GetTimestamp();
         context.Traffic.Add(partition.TopicId, RemoteCounter.CopyRequests);
         try
@@ -77,7 +71,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
             }
             if (upload is not null)
             {
-                await context.Layout.WriteAsync(segment, upload, context.LocalId, context.NowMs, cancellation);
+                await context.Layout.WriteAsync(segment, Progress.Observe(upload), context.LocalId, context.NowMs, cancellation);
                 await context.Layout.VerifyAsync(segment, cancellation);
                 Attempt = Attempt with { IsWritten = true };
             }
@@ -88,7 +82,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
                 return;
             planner.OnVerified(recorded, damage: null, context.Elapsed);
             Attempt = null;
-            _uploadCount++;
+            Progress.OnFinished();
             context.Traffic.Add(partition.TopicId, RemoteCounter.CopyBytes, segment.Size);
             TieringLogMessages.Uploaded(context.Logger, segment, segment.Size, (long)context.Time.GetElapsedTime(startedAt).TotalMilliseconds);
         }

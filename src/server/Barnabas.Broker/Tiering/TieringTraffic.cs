@@ -25,6 +25,12 @@ internal sealed class TieringTraffic
 
     private readonly ConcurrentDictionary<Uuid, long[]> _topics = new();
     private readonly long[] _total = new long[CounterCount];
+    private long _uploadSteps;
+
+    /// <summary>A number that changes whenever any upload progresses.</summary>
+    public long UploadSteps => Interlocked.Read(ref _uploadSteps);
+
+    public void CountUploadStep() => Interlocked.Increment(ref _uploadSteps);
 
     public void Add(Uuid topicId, RemoteCounter counter, long count = 1)
     {

@@ -21,8 +21,8 @@ internal sealed class UploadMonitor(
 {
     private readonly Lock _lock = new();
     private long? _waitingSince;
-    private long _uploads;
-    private long _brokerBytes;
+    private long _steps;
+    private long _brokerSteps;
 
     /// <summary>Returns the status, or null on a follower without a problem. Call this periodically, to time a stall from its beginning.</summary>
     public TierStatus? Observe()
@@ -33,10 +33,10 @@ internal sealed class UploadMonitor(
                 partition.IsLeader ? Measure(partition.Log)
                 : planner.LacksObjects && partition.Log.Config.Tiering is not null ? new(UploadState.ObjectsNotFound)
                 : null;
-            var (uploads, brokerBytes) = (copier.UploadCount, context.Traffic.Total(RemoteCounter.CopyBytes));
+            var (steps, brokerSteps) = (copier.Progress.Steps, context.Traffic.UploadSteps);
             // With a backlog, a partition can wait long for its turn while the broker uploads others.
-            var hasProgressed = uploads != _uploads || (copier.IsQueued && !upload.HasLastRunFailed && brokerBytes != _brokerBytes);
-            (_uploads, _brokerBytes) = (uploads, brokerBytes);
+            var hasProgressed = steps != _steps || (copier.Progress.IsQueued && !upload.HasLastRunFailed && brokerSteps != _brokerSteps);
+            (_steps, _brokerSteps) = (steps, brokerSteps);
             if (status is null or { State: UploadState.Active or UploadState.Disabled, LagSegments: 0 })
             {
                 _waitingSince = null;

@@ -21,6 +21,9 @@ internal sealed class SimulatedStore(World world) : IRemoteStore
     /// <summary>A request takes between half of this time and all of it.</summary>
     internal TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The speed of each upload, or null for no limit.</summary>
+    internal int? UploadBytesPerSecond { get; set; }
+
     /// <summary>Whether all requests fail without an effect.</summary>
     internal bool IsDown { get; set; }
 
@@ -55,7 +58,15 @@ internal sealed class SimulatedStore(World world) : IRemoteStore
     {
         var bytes = new byte[content.Length];
         for (var length = 0; length < bytes.Length; )
-            length += await content.ReadAsync(bytes.AsMemory(length), cancellation);
+        {
+            length += await content.ReadAsync(bytes.AsMemory(length, Math.Min(bytes.Length - length, UploadBytesPerSecond ?? int.MaxValue)), cancellation);
+            if (UploadBytesPerSecond is null || length == bytes.Length)
+                continue;
+            var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            world.After(TimeSpan.FromSeconds(1), () => sent.TrySetResult());
+            await using (cancellation.Register(() => sent.TrySetCanceled(cancellation)))
+                await sent.Task;
+        }
         await CallAsync("write", key, Write, cancellation);
 
         bool Write()
