@@ -427,11 +427,21 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             return;
         }
         var start = await ListOffsetAsync(target, UnifiedLog.EarliestTimestamp);
-        // After a restore of the metadata, records that the leader has deleted can have a later epoch than the leader, which then rejects every fetch.
-        var hasOnlyDeletedRecords = start == target.Offset && target.Partition.Log.LatestEpoch > target.LeaderEpoch;
-        if (start <= target.Offset && !hasOnlyDeletedRecords)
+        // After a restore of the metadata, this log can end with a later epoch than the leader's whole log. The leader then rejects every fetch.
+        var laterEpoch = target.Partition.Log.LatestEpoch is { } latest && latest > target.LeaderEpoch ? latest : (int?)null;
+        if (start > target.Offset || (start == target.Offset && laterEpoch is not null))
+            Truncate(target, log => log.TruncateFullyAndStartAt(start));
+        else if (laterEpoch is { } epoch)
+            Truncate(target, log => RemoveLastEpoch(log, epoch));
+        else
             throw new KafkaException(ErrorCode.OffsetOutOfRange, $"The leader rejected offset {target.Offset}, although its log spans {start} to {end}");
-        Truncate(target, log => log.TruncateFullyAndStartAt(start));
+    }
+
+    private void RemoveLastEpoch(UnifiedLog log, int epoch)
+    {
+        var (start, end) = (log.EndOffsetForEpoch(epoch - 1).Offset, log.LogEndOffset);
+        if (log.TruncateTo(start))
+            ReplicationLogMessages.LaterEpochRemoved(_context.Logger, log.TopicPartition, start, end - 1, epoch, _leaderId);
     }
 
     private async Task<long> ListOffsetAsync(ReplicaFetchTarget target, long timestamp)

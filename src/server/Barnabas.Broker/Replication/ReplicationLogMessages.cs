@@ -41,6 +41,14 @@ internal static partial class ReplicationLogMessages
     public static partial void TruncatedBelowHighWatermark(ILogger logger, TopicPartition partition, long offset, long highWatermark, int leaderId);
 
     [LoggerMessage(
+        3492,
+        LogLevel.Warning,
+        "Removed offsets {FirstOffset} to {LastOffset} of {Partition}, because leader {LeaderId} lacks their epoch {Epoch}, as after the restore of older "
+            + "metadata. These records are lost."
+    )]
+    public static partial void LaterEpochRemoved(ILogger logger, TopicPartition partition, long firstOffset, long lastOffset, int epoch, int leaderId);
+
+    [LoggerMessage(
         3503,
         LogLevel.Error,
         "Took the replica of {Partition} offline: the topic uses tiered storage, but this broker has no remote storage. Its local data is kept. "
