@@ -66,7 +66,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         var uncleanWaits = new UncleanElectionWaits(time, delay => _loop.PostDelayed(delay, () => Guard(ElectAfterWait)));
         _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random, uncleanWaits);
         _features = new FeatureControlManager(_state, _configuration);
-        _producerIds = new ProducerIdControlManager(_state, _cluster);
+        _producerIds = new ProducerIdControlManager(_state, _cluster, time);
         _acls = new AclControlManager(_state, random);
         _scram = new ScramControlManager(_state);
         _tokens = new DelegationTokenControlManager(_state, time, random);
@@ -185,6 +185,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         if (records.Count > 0)
             Append(records);
         _cluster.Activate();
+        _producerIds.IsNewCluster = isLogEmpty;
         _deferred.Add(_lastWritten, error =>
         {
             if (error is not null)

@@ -1,5 +1,4 @@
 using Barnabas.Client.Admin;
-using Barnabas.Client.Producer;
 using Barnabas.Tiering.Metadata;
 using static Barnabas.Testing.Tests.Tiered.TieredScenario;
 
@@ -9,6 +8,7 @@ namespace Barnabas.Testing.Tests.Tiered;
 public sealed class TieredRestartTests
 {
     private const string LogDirectory = $"/data/{Topic}-0";
+    private const string ClusterMetadata = "/data/__cluster_metadata-0";
     private const string RemoteMetadata = $"/data/{RemoteLogRecords.Topic}-0";
 
     [Theory]
@@ -126,7 +126,7 @@ public sealed class TieredRestartTests
     [Theory]
     [InlineData(LogDirectory, 7)]
     [InlineData("/data", 7)]
-    [InlineData("/data/__cluster_metadata-0", -1)]
+    [InlineData(ClusterMetadata, -1)]
     public void Partition_keeps_its_uploaded_records_after_an_older_backup_is_restored(string directory, long lost)
     {
         var scenario = new TieredScenario(1);
@@ -156,7 +156,7 @@ public sealed class TieredRestartTests
         var scenario = new TieredScenario(2);
         scenario.Create("plain", [1, 2]);
         var nodes = scenario.Cluster.Nodes.ToList();
-        var backups = nodes.ConvertAll(node => new DirectoryBackup(node.Disk, "/data/__cluster_metadata-0"));
+        var backups = nodes.ConvertAll(node => new DirectoryBackup(node.Disk, ClusterMetadata));
         for (var i = 0; i < 3; i++)
         {
             RestartAll(() => { });
@@ -164,7 +164,7 @@ public sealed class TieredRestartTests
         }
 
         RestartAll(() => nodes.ForEach(node => backups[node.Id - 1].Restore(node.Disk)));
-        scenario.Produce("plain", 1, acks: Acks.Leader);
+        scenario.Produce("plain", 1);
 
         Assert.True(scenario.HasLogged("Raised the leader epoch"));
         scenario.Await(() => nodes.TrueForAll(node => scenario.Replica(node.Id, "plain")!.Log.LogEndOffset == 4));
@@ -176,6 +176,66 @@ public sealed class TieredRestartTests
             nodes.ForEach(node => node.Start());
             scenario.Await(() => nodes.TrueForAll(node => node.Node is not null) && scenario.Registration("plain").Isr.Length == 2);
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Producer_id_that_only_a_stopped_broker_knows_is_not_reused_after_older_metadata_is_restored(bool backupHasAllocations)
+    {
+        var scenario = new TieredScenario(3);
+        scenario.Create("plain", [3]);
+        scenario.Create("other", [1]);
+        if (backupHasAllocations)
+            scenario.Produce("other", 1);
+        var nodes = scenario.Cluster.Nodes.ToList();
+        var backups = nodes.ConvertAll(node => new DirectoryBackup(node.Disk, ClusterMetadata));
+        nodes.ForEach(node => scenario.Restart(node.Id));
+        for (var i = 0; i < 6; i++)
+            scenario.Produce("plain", 1);
+        nodes.ForEach(scenario.Stop);
+        nodes.ForEach(node => backups[node.Id - 1].Restore(node.Disk));
+
+        nodes[0].Start();
+        scenario.Start(nodes[1]);
+        var producing = Task.WhenAll(Enumerable.Range(0, 6).Select(_ => scenario.StartProducing("plain", 1)));
+        scenario.Advance(5);
+        scenario.Start(nodes[2]);
+        scenario.Await(producing);
+
+        Assert.Equal(12, scenario.Replica(3, "plain")!.Log.LogEndOffset);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Follower_with_a_later_epoch_than_its_leaders_log_catches_up_after_older_metadata_is_restored(int laterRecords)
+    {
+        var scenario = new TieredScenario(5);
+        scenario.Create("plain", [1, 2]);
+        scenario.Produce("plain", 1);
+        var nodes = scenario.Cluster.Nodes.ToList();
+        scenario.Stop(nodes[1]);
+        scenario.Await(() => scenario.Registration("plain").Isr.Length == 1);
+        var backups = nodes.ConvertAll(node => new DirectoryBackup(node.Disk, ClusterMetadata));
+        scenario.Start(nodes[1]);
+        scenario.Await(() => scenario.Registration("plain").Isr.Length == 2);
+        scenario.Stop(nodes[0]);
+        for (var i = 0; i < 4; i++)
+            scenario.Restart(2);
+        scenario.Produce("plain", laterRecords);
+        nodes.Skip(1).ToList().ForEach(node => node.Kill());
+        nodes.ForEach(node => backups[node.Id - 1].Restore(node.Disk));
+        nodes.Where(node => node.Id != 2).ToList().ForEach(node => node.Start());
+        scenario.Await(() => nodes.TrueForAll(node => node.Id == 2 || node.Node is not null), 60);
+        scenario.Produce("plain", 3);
+
+        scenario.Start(nodes[1]);
+
+        scenario.Await(() => scenario.Registration("plain").Isr.Length == 2);
+        var (leader, follower) = (scenario.Replica(1, "plain")!.Log, scenario.Replica(2, "plain")!.Log);
+        Assert.Equal((4, leader.EpochForOffset(1)), (follower.LogEndOffset, follower.EpochForOffset(1)));
+        Assert.Equal(laterRecords > 0, scenario.HasLogged("Removed offsets 1 to 2 of plain-0"));
     }
 
     [Fact]

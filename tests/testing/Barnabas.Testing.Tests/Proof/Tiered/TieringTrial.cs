@@ -1,6 +1,8 @@
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Replication;
 using Barnabas.Client;
+using Barnabas.Client.Producer;
+using Barnabas.Client.Serialization;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
@@ -170,10 +172,24 @@ internal sealed class TieringTrial : Trial
         {
             Accidents.RestoreMetadata(metadata);
             CheckRecovery(reader, writer);
+            Await("writing after the restore", Finish, WriteWithNewProducerAsync);
         }
         remedies.Stop();
         Uploads.OnTopicDeletion();
         DeleteTopic();
+    }
+
+    // With a reused producer id, a record would be acknowledged at the offset of an earlier one.
+    private async Task WriteWithNewProducerAsync(ClientEnvironment environment)
+    {
+        var options = new ProducerOptions { BootstrapServers = Cluster.BootstrapServers, EnableIdempotence = true };
+        await using var producer = new Producer<string?, string?>(options, Serializers.Utf8, Serializers.Utf8, environment);
+        for (var index = 0; index < Partitions; index++)
+        {
+            var end = Replicas.Where(at => at.Replica.TopicPartition.Partition == index).Min(at => at.Replica.Log.LogEndOffset);
+            var offset = (await producer.ProduceAsync(new(Topic, "restored", "") { Partition = index })).Offset;
+            Hold(offset >= end, $"a new record was acknowledged at offset {offset} of partition {index}, which ended at {end}");
+        }
     }
 
     private void KeepObjectsOfUnknownTopic(DirectoryBackup metadata)
