@@ -2,6 +2,7 @@
 // itself.
 // Deviation: an auto-created topic is created before responding, so the response includes its partitions. Kafka returns UNKNOWN_TOPIC_OR_PARTITION and the
 // client retries.
+// Deviation: if all brokers are fenced, this broker lists itself. Kafka lists none.
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Requests;
 using Barnabas.Broker.Topics;
@@ -45,7 +46,7 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
         var created = isAll ? null : await CreateMissingAsync(context, request);
         var image = metadata.Image;
         var response = new MetadataResponse { ClusterId = identity.ClusterId, ControllerId = ControllerId(image, context.ListenerName) };
-        foreach (var (broker, endpoint) in BrokerEndpoints.Alive(image, context.ListenerName))
+        foreach (var (broker, endpoint) in BrokerEndpoints.ForMetadata(image, identity.NodeId, context.ListenerName))
             response.Brokers.Add(
                 new()
                 {

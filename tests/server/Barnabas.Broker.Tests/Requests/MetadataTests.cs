@@ -1,3 +1,4 @@
+using Barnabas.Broker.Cache;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Broker.Topics;
 using Barnabas.Configuration.Brokers;
@@ -9,6 +10,22 @@ namespace Barnabas.Broker.Tests.Requests;
 
 public sealed class MetadataTests
 {
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void A_fenced_broker_lists_itself_only_if_no_other_broker_is_available(bool isOtherFenced, int expected)
+    {
+        var delta = new MetadataDelta(MetadataImage.Empty);
+        for (var id = 1; id <= 2; id++)
+        {
+            var record = new RegisterBrokerRecord { BrokerId = id, Fenced = id == 1 || isOtherFenced };
+            record.EndPoints.Add(new() { Name = "PLAINTEXT", Host = "localhost", Port = 9092 });
+            delta.Replay(record, id);
+        }
+
+        Assert.Equal(expected, Assert.Single(BrokerEndpoints.ForMetadata(delta.Apply(new MetadataProvenance(2, 0, 0)), localId: 1, "PLAINTEXT")).Broker.Id);
+    }
+
     [Fact]
     public async Task Concurrent_Metadata_requests_for_a_large_topic_all_get_complete_responses()
     {
