@@ -48,6 +48,9 @@ internal sealed class LocalLog(
 
     public LogSegment Active => Segments[^1];
 
+    /// <inheritdoc cref="LogOffsets.LocalStart"/>
+    public long LocalStartOffset => offsets.LocalStart;
+
     /// <inheritdoc cref="LogOffsets.End"/>
     public long LogEndOffset => offsets.End;
 

@@ -99,11 +99,25 @@ public sealed class LogDirectory : IDisposable
     internal static IDisposable Lock(IDisk disk, string path) =>
         disk.TryLock(System.IO.Path.Combine(path, LogFileNames.LockFile)) ?? throw new LogDirectoryInUseException(path);
 
-    /// <summary>Reads and removes the clean-shutdown marker.</summary>
+    /// <summary>Reads and removes the clean-shutdown marker. If another program has run on the directory, first deletes the segment manifests.</summary>
     internal void TakeCleanShutdownMarker()
     {
         HadCleanShutdown = CleanShutdown.Exists;
+        var disk = _services.Disk;
+        if (!LastShutdownFile.Matches(disk, Path, CleanShutdown))
+        {
+            foreach (var entry in disk.List(Path).Where(static entry => entry.IsDirectory && LogFileNames.TryParsePartitionDirectory(entry.Name, out _)))
+                SegmentManifest.Delete(disk, System.IO.Path.Combine(Path, entry.Name));
+        }
+
+        LastShutdownFile.Delete(disk, Path);
         CleanShutdown.Delete();
+    }
+
+    internal void WriteCleanShutdownMarker(long brokerEpoch)
+    {
+        LastShutdownFile.Write(_services.Disk, Path, brokerEpoch);
+        CleanShutdown.Write(brokerEpoch);
     }
 
     /// <summary>

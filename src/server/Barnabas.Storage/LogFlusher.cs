@@ -102,19 +102,19 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
 
     /// <returns>False if the disk is full.</returns>
     private bool TryUpdateManifest() =>
-        log.WriteUnlessDiskFull(() =>
+        log.TopicPartition.Topic == LogFileNames.ClusterMetadataTopic
+        || log.WriteUnlessDiskFull(() =>
         {
             LogSegment[] segments;
-            ListedSegment[] entries;
+            ListedSegment[]? entries;
             lock (appendLock)
             {
                 segments = log.Segments;
-                if (!loaded.Manifest.IsNeeded(segments, config().Compact, loaded.Producers))
-                    return;
-                entries = SegmentManifest.Describe(segments, log.LogEndOffset);
+                entries = loaded.Manifest.Describe(segments, log.LocalStartOffset, log.LogEndOffset, loaded.Producers);
             }
 
-            loaded.Manifest.Write(log.Directory, segments, entries);
+            if (entries is not null)
+                loaded.Manifest.Write(log.Directory, segments, entries, config().Compact);
         });
 
     private void FlushUnderFlushLock(bool completely)
@@ -133,11 +133,13 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
 
         var active = segments[^1];
         var areInactiveSegmentsFlushed = true;
-        var hasRolled = segments is [.., { IsFullyFlushed: false }, _];
+        var hasRolled = false;
         for (var i = 0; i < segments.Length - 1; i++)
         {
-            if (!segments[i].IsFullyFlushed)
-                areInactiveSegmentsFlushed &= FlushInactive(segments[i], segments[i + 1].BaseOffset);
+            if (segments[i].IsFullyFlushed)
+                continue;
+            hasRolled = true;
+            areInactiveSegmentsFlushed &= FlushInactive(segments[i], segments[i + 1].BaseOffset);
         }
 
         if (completely)

@@ -227,7 +227,7 @@ public sealed partial class LogManager : IDisposable
             foreach (var log in logs)
                 log.Close();
             directory.WriteCheckpoints();
-            directory.CleanShutdown.Write(brokerEpoch);
+            directory.WriteCleanShutdownMarker(brokerEpoch);
         }
         catch (IOException e)
         {

@@ -6,17 +6,17 @@ namespace Barnabas.Storage.Checkpoints;
 
 /// <summary>The state of a segment when the <see cref="SegmentManifest"/> was written.</summary>
 /// <param name="BaseOffset">The base offset.</param>
-/// <param name="EndOffset">The base offset of the next segment, or the log end offset.</param>
-/// <param name="Size">The size of a closed segment's file; 0 for the active segment.</param>
-/// <param name="LastModifiedMs">The modification time of a closed segment's file; 0 for the active segment.</param>
+/// <param name="EndOffset">The base offset of the next segment, or an offset up to the log end offset.</param>
+/// <param name="Size">The size of a closed segment's file; 0 for the active segment, and for one that a power failure can shorten.</param>
+/// <param name="LastModifiedMs">The modification time of a closed segment's file in a compacted log; otherwise 0.</param>
 /// <param name="AbortedCount">The number of entries in the transaction index, or <see cref="int.MaxValue"/> if some may be missing.</param>
 /// <param name="LacksRecords">Whether records after the segment's last batch await repair.</param>
 internal readonly record struct ListedSegment(long BaseOffset, long EndOffset, long Size, long LastModifiedMs, long AbortedCount, bool LacksRecords);
 
 /// <summary>
-/// The <c>segment-manifest</c> file of a compacted or transactional log. It reveals losses that the remaining files do not: a missing transaction index looks
-/// like an empty one, and a missing segment like compaction. Apache Kafka ignores the file and does not update it, so it is only a reason to check an index,
-/// and a segment counts as lost only if its neighbors show that no cleaner or retention has removed it. Guarded by the log's flush lock.
+/// The <c>segment-manifest</c> file of a log with closed segments or transactions. It reveals losses that the remaining files do not: a missing transaction
+/// index looks like an empty one, and a missing segment like compaction or retention. Other programs do not update the file, so it is deleted if
+/// <see cref="LastShutdownFile"/> shows that one has run. Guarded by the log's flush lock.
 /// </summary>
 internal sealed class SegmentManifest
 {
@@ -41,13 +41,6 @@ internal sealed class SegmentManifest
 
     private bool Exists => _entries.Length > 0;
 
-    /// <summary>Whether a log needs a manifest, or has one that must be kept up to date. The caller holds the append lock.</summary>
-    public bool IsNeeded(IReadOnlyList<LogSegment> segments, bool isCompacted, ProducerStateManager producers) =>
-        Exists
-        || isCompacted && segments.Count > 1
-        || segments.Any(static segment => segment.Transactions.Count > 0 || !segment.Transactions.IsComplete)
-        || producers.Producers.Any(static producer => producer.CoordinatorEpoch >= 0 || producer.CurrentTransactionFirstOffset >= 0);
-
     /// <summary>Durably deletes the file of a log that is not open.</summary>
     public static void Delete(IDisk disk, string directory)
     {
@@ -55,19 +48,30 @@ internal sealed class SegmentManifest
             disk.FlushDirectory(directory);
     }
 
-    /// <summary>Describes the segments, without their modification times. The caller holds the append lock.</summary>
-    public static ListedSegment[] Describe(IReadOnlyList<LogSegment> segments, long logEndOffset) =>
-        [
-            .. segments.Select(
-                (segment, i) =>
-                {
-                    var aborted = segment.Transactions.IsComplete ? segment.Transactions.Count : int.MaxValue;
-                    return i + 1 < segments.Count
-                        ? new ListedSegment(segment.BaseOffset, segments[i + 1].BaseOffset, segment.Size, 0, aborted, segment.LacksRecords)
-                        : new ListedSegment(segment.BaseOffset, logEndOffset, 0, 0, aborted, false);
-                }
-            ),
-        ];
+    /// <summary>Describes the segments that have records at or above the start offset. The caller holds the append lock.</summary>
+    /// <returns>The entries for <see cref="Write"/>, or null if the log neither has nor needs a manifest.</returns>
+    public ListedSegment[]? Describe(IReadOnlyList<LogSegment> segments, long startOffset, long endOffset, ProducerStateManager producers)
+    {
+        var isTransactional =
+            producers.Producers.Any(static producer => producer.CoordinatorEpoch >= 0 || producer.CurrentTransactionFirstOffset >= 0)
+            || segments.Any(static segment => segment.Transactions.Count > 0 || !segment.Transactions.IsComplete);
+        if (!Exists && !isTransactional && segments.Count == 1)
+            return null;
+        var entries = new List<ListedSegment>();
+        for (var i = 0; i < segments.Count; i++)
+        {
+            var segment = segments[i];
+            var aborted = segment.Transactions.IsComplete ? segment.Transactions.Count : int.MaxValue;
+            var size = segment.IsFullyFlushed || segment.LacksRecords ? segment.Size : 0;
+            // Only transactions need the log end offset, which would change the file at every shutdown.
+            if (i == segments.Count - 1)
+                entries.Add(new(segment.BaseOffset, isTransactional ? endOffset : segment.BaseOffset, 0, 0, aborted, false));
+            else if (segments[i + 1].BaseOffset > startOffset)
+                entries.Add(new(segment.BaseOffset, segments[i + 1].BaseOffset, size, 0, aborted, segment.LacksRecords));
+        }
+
+        return [.. entries];
+    }
 
     /// <summary>Whether a segment's transaction index has fewer entries than it had.</summary>
     public bool LacksAbortedTransactions(LogSegment segment) =>
@@ -86,15 +90,16 @@ internal sealed class SegmentManifest
         && to <= _entries[^1].EndOffset
         && _entries.Where(entry => entry.BaseOffset < to && entry.EndOffset > from).All(entry => countOf(entry.BaseOffset) >= entry.AbortedCount);
 
-    /// <summary>Whether records were lost between two segments that have just been opened.</summary>
-    public bool IsSegmentLostBetween(LogSegment segment, LogSegment next)
+    /// <summary>Whether a segment that has just been opened was shortened, or segments between it and the next one were lost.</summary>
+    public bool AreRecordsLostAfter(LogSegment segment, LogSegment next, bool hadCleanShutdown)
     {
         var (at, nextAt) = (IndexOf(segment.BaseOffset), IndexOf(next.BaseOffset));
-        if (at < 0 || nextAt <= at)
+        // A file that has grown was restored, or was not flushed when it was listed.
+        if (at < 0 || nextAt <= at || segment.Size > _entries[at].Size)
             return false;
-        // A cleaner that merges segments gives its output the modification time of the last one.
-        var isUnchanged = _entries[at].Size == segment.Size && _entries[at].LastModifiedMs == segment.LastModifiedMs;
-        return isUnchanged && (_entries[at].LacksRecords || HasRecords(at + 1, nextAt));
+        // Between two crashes, another program can run unnoticed. Its cleaner gives an output the modification time of the last source.
+        var mayBeCleaned = !hadCleanShutdown && _entries[nextAt - 1].LastModifiedMs is > 0 and var modified && modified == segment.LastModifiedMs;
+        return _entries[at].LacksRecords || !mayBeCleaned && (segment.Size < _entries[at].Size || HasRecords(at + 1, nextAt));
     }
 
     /// <summary>Returns the base offset of the first listed segment if segments with records preceded the given one, or else null.</summary>
@@ -103,12 +108,12 @@ internal sealed class SegmentManifest
     /// <summary>Durably writes the manifest, unless it is unchanged.</summary>
     /// <param name="directory">The partition directory.</param>
     /// <param name="segments">The segments.</param>
-    /// <param name="entries">Their description. This method adds the modification times.</param>
-    public void Write(string directory, IReadOnlyList<LogSegment> segments, ListedSegment[] entries)
+    /// <param name="entries">Their description.</param>
+    /// <param name="isCompacted">Whether to add the modification times.</param>
+    public void Write(string directory, IReadOnlyList<LogSegment> segments, ListedSegment[] entries, bool isCompacted)
     {
-        var files = entries.Length == 1 ? [] : _disk.List(directory).ToDictionary(static file => file.Name, static file => file.LastModifiedMs);
-        for (var i = 0; i < entries.Length - 1; i++)
-            entries[i] = entries[i] with { LastModifiedMs = files.GetValueOrDefault(Path.GetFileName(segments[i].LogPath)) };
+        if (isCompacted && entries.Length > 1)
+            AddModificationTimes(directory, segments, entries);
         if (entries.AsSpan().SequenceEqual(_entries))
             return;
         CheckpointFile.Write(_disk, PathIn(directory), Array.ConvertAll(entries, Format));
@@ -138,6 +143,17 @@ internal sealed class SegmentManifest
             long.TryParse(field, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
                 ? value
                 : throw CheckpointFile.Malformed(PathIn(directory), line);
+    }
+
+    private void AddModificationTimes(string directory, IReadOnlyList<LogSegment> segments, ListedSegment[] entries)
+    {
+        var files = _disk.List(directory).ToDictionary(static file => file.Name, static file => file.LastModifiedMs);
+        for (var i = 0; i < entries.Length - 1; i++)
+        {
+            // The listing can miss a cleaner's output that is being renamed. Such a segment knows its exact modification time.
+            var segment = segments[segments.Count - entries.Length + i];
+            entries[i] = entries[i] with { LastModifiedMs = files.GetValueOrDefault(Path.GetFileName(segment.LogPath), segment.LastModifiedMs) };
+        }
     }
 
     private bool HasRecords(int from, int to) => Array.Exists(_entries[from..to], static entry => entry.Size > 0 || entry.LacksRecords);

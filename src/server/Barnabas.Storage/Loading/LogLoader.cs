@@ -14,6 +14,10 @@ namespace Barnabas.Storage.Loading;
 /// </summary>
 internal sealed class LogLoader(LogServices services, string directory, TopicPartition partition, Uuid topicId, LogConfig config, LogOpenOptions options)
 {
+    private const string RefetchingLeadingSegments =
+        "Fetching them again from another replica, which uses disk space. To free disk space permanently, lower the topic's retention or run "
+        + "kafka-delete-records.sh, which also cancels this repair.";
+
     private readonly IDisk _disk = services.Disk;
     private readonly List<LogSegment> _segments = [];
     private LeaderEpochFileCache _epochs = null!;
@@ -80,36 +84,45 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
             _isRepair ? FinishRepair()
             : _options.HadCleanShutdown ? end
             : Math.Min(_options.RecoveryPoint, Math.Min(end, _checkedFrom));
-        UpdateManifest(end);
+        UpdateManifest(start, end);
         return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, _manifest, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
     }
 
-    /// <summary>Marks each segment that the manifest shows to be followed by lost ones.</summary>
+    /// <summary>Marks each segment that the manifest shows to be shortened or followed by lost ones.</summary>
     private void MarkLostSegments()
     {
-        // In a repairable log that is not compacted, the offset gap itself shows the loss.
-        for (var i = 0; i < _segments.Count - 1 && (config.Compact || !_options.IsRepairable); i++)
-            _segments[i].LacksRecords = _manifest.IsSegmentLostBetween(_segments[i], _segments[i + 1]);
-        if (!config.Compact || _segments is not [var first, ..] || _manifest.FindStartBefore(first) is not { } start)
+        for (var i = 0; i < _segments.Count - 1; i++)
+            _segments[i].LacksRecords = _manifest.AreRecordsLostAfter(_segments[i], _segments[i + 1], _options.HadCleanShutdown);
+        // A tiered log reads the offsets below its first segment from remote storage.
+        if (config.Tiering is not null || _segments is not [var first, ..] || _manifest.FindStartBefore(first) is not { } start)
             return;
-        // Retention by Apache Kafka does not update the manifest, but it does truncate the leader epochs.
-        if (_options.LogStartOffset >= first.BaseOffset || !(_epochs.EarliestEntry?.StartOffset < first.BaseOffset))
+        // Retention by another program that has run between two crashes does not update the manifest, but it does truncate the leader epochs.
+        var mayBeExpired = !_options.HadCleanShutdown && !(_epochs.EarliestEntry?.StartOffset < first.BaseOffset);
+        if (_options.LogStartOffset >= first.BaseOffset || mayBeExpired)
             return;
-        // An empty segment keeps the log start offset in place, and is repaired like any other.
+        var (from, to) = (Math.Max(start, _options.LogStartOffset), first.BaseOffset - 1);
+        if (_options.Redundancy == Redundancy.None || _options.SkipsCorruptBatches)
+        {
+            services.Faults.CountCorruption();
+            RecoveryLogMessages.SegmentsLost(services.Logger, partition, from, to, "The log now starts after them.");
+            return;
+        }
+
+        RecoveryLogMessages.SegmentsLost(services.Logger, partition, from, to, RefetchingLeadingSegments);
+        // An empty segment keeps the log start offset in place, and is repaired like any other. It must not delay the retention of the next one.
         var placeholder = new LogSegment(_disk, directory, start, config, 0, services.NowMs) { LacksRecords = true };
         _segments.Insert(0, placeholder);
         placeholder.Create(preallocate: false, segmentBytes: 0);
-        placeholder.BecomeInactive();
-        placeholder.FlushAll();
+        placeholder.FinishCleaned(first.LastModifiedMs);
         placeholder.ReleaseFile();
     }
 
-    private void UpdateManifest(long end)
+    private void UpdateManifest(long start, long end)
     {
         try
         {
-            if (_manifest.IsNeeded(_segments, config.Compact, _producers))
-                _manifest.Write(directory, _segments, SegmentManifest.Describe(_segments, end));
+            if (!_options.IsMetadataLog && _manifest.Describe(_segments, start, end, _producers) is { } entries)
+                _manifest.Write(directory, _segments, entries, config.Compact);
         }
         catch (IOException e) when (e.IsDiskFull())
         {

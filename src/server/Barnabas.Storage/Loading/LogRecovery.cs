@@ -74,7 +74,7 @@ internal sealed class LogRecovery(
     /// </summary>
     public bool IsSegmentMissing(int index, long end)
     {
-        if (!IsGapUnexplained(index, end) || segments.Skip(index - 1).Take(4).Any(static s => s.Size == 0))
+        if (!IsGapUnexplained(index, end) || MayBeLeftByTruncation(index))
             return false;
         if (options.Redundancy == Redundancy.InSyncReplica)
             return true;
@@ -90,6 +90,10 @@ internal sealed class LogRecovery(
         return false;
     }
 
+    // An interrupted full truncation leaves an empty segment before or after the others. Other empty segments are evidence of a loss, or of compaction.
+    private bool MayBeLeftByTruncation(int index) =>
+        index == 0 && segments[0].Size == 0 || index + 2 == segments.Count && segments[^1].Size == 0 && segments[index].Size > 0;
+
     /// <summary>Leaves the records that are lost after a recovered segment to be repaired, or gives them up.</summary>
     private void HandleGap(int index, long end, SegmentDamage? damage, LeaderEpochFileCache epochs)
     {
@@ -100,10 +104,10 @@ internal sealed class LogRecovery(
             return;
         }
 
-        if (segment.LacksRecords && IsCompacted(end))
+        if (segment.LacksRecords && end < nextOffset)
         {
             services.Faults.CountCorruption();
-            RecoveryLogMessages.SegmentsLost(services.Logger, partition, end, nextOffset - 1);
+            RecoveryLogMessages.SegmentsLost(services.Logger, partition, end, nextOffset - 1, "Consumers skip them.");
         }
 
         if (end < nextOffset && (segment.LacksRecords || options.SkipsCorruptBatches && (damage is not null || IsGapUnexplained(index, end))))
@@ -111,8 +115,8 @@ internal sealed class LogRecovery(
         segment.LacksRecords = false;
     }
 
-    /// <summary>Whether nothing suggests that compaction has left the offset gap after a segment.</summary>
-    public bool IsGapUnexplained(int index, long end) => !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
+    /// <summary>Whether nothing suggests that compaction has left the offset gap after a segment, and its records have not been deleted.</summary>
+    public bool IsGapUnexplained(int index, long end) => segments[index + 1].BaseOffset > options.LogStartOffset && !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
 
     private bool WasFlushed(long offset) => options.HadCleanShutdown || offset < options.DurableOffset;
 
@@ -127,8 +131,11 @@ internal sealed class LogRecovery(
         var next = segments[index + 1];
         if (next.BaseOffset == end || options.SkipsCorruptBatches && next.BaseOffset > end)
             return true;
-        if (options.IsMetadataLog || damage is { IsBlank: false } || segments[index].LacksRecords && options.Redundancy == Redundancy.InSyncReplica)
+        if (options.IsMetadataLog || damage is { IsBlank: false })
             return false;
+        // The loss is known, and HandleGap deals with it. A follower fetches the rest again instead, unless that would be its whole log.
+        if (segments[index].LacksRecords && damage is null && next.BaseOffset > end)
+            return options.Redundancy != Redundancy.InSyncReplica || options.IsRepairable && index == 0 && segments[0].Size == 0;
         if (options.HadCleanShutdown || next.BaseOffset <= options.DurableOffset)
             return damage is null && (next.BaseOffset < end ? next.Size > 0 : !IsSegmentMissing(index, end));
         // A log with offset gaps flushes each segment before it creates the next (see UnifiedLog.Roll), so its gaps are not lost writes.

@@ -75,6 +75,6 @@ internal static partial class RecoveryLogMessages
     )]
     public static partial void OutcomeUnknown(ILogger logger, TopicPartition partition, long producerId, long from, long to, string action);
 
-    [LoggerMessage(3563, LogLevel.Error, "Segment files of the compacted log {Partition} were lost, with offsets {From} to {To}. Consumers skip them.")]
-    public static partial void SegmentsLost(ILogger logger, TopicPartition partition, long from, long to);
+    [LoggerMessage(3563, LogLevel.Error, "Segment files of {Partition} were lost, with offsets {From} to {To}. {Action}")]
+    public static partial void SegmentsLost(ILogger logger, TopicPartition partition, long from, long to, string action);
 }

@@ -35,6 +35,7 @@ internal sealed class SegmentRepair(
     private readonly UnifiedLog _log = damaged.Log;
     private readonly bool _mayHaveGaps = isCompacted || damaged.HasGaps || damaged.Segment.BaseOffset < damaged.Log.CleanerOffset;
     private readonly SortedSet<int> _suppliers = [];
+    private long _copyBytes;
 
     /// <exception cref="RepairException">No replica has an intact copy, or the log is busy or has changed.</exception>
     /// <exception cref="KafkaStorageException">The disk failed or is full.</exception>
@@ -46,6 +47,8 @@ internal sealed class SegmentRepair(
             return;
         }
 
+        if (_log.Segments[0] == damaged.Segment && damaged.Size == 0 && await SkipLostStartAsync(damaged.Ranges[^1].ToOffset))
+            return;
         List<RepairException> failures = [];
         List<IReadOnlyList<int>> choices = _mayHaveGaps ? [.. brokers.Select(IReadOnlyList<int> (broker) => [broker])] : [brokers];
         foreach (var sources in choices)
@@ -70,6 +73,55 @@ internal sealed class SegmentRepair(
         }
 
         throw new RepairException(string.Join("; ", failures.Select(static failure => failure.Message).Distinct()));
+    }
+
+    /// <summary>
+    /// Advances the log start offset past the leading offsets that every replica has lost, as when an operator has deleted the oldest files everywhere.
+    /// </summary>
+    /// <returns>Whether nothing is left to repair.</returns>
+    private async Task<bool> SkipLostStartAsync(long end)
+    {
+        var start = _log.LogStartOffset;
+        if (start < end && end <= _log.HighWatermark && await IsLostEverywhereAsync(start))
+        {
+            var (lost, available) = (start, end);
+            while (available - lost > 1)
+            {
+                var middle = lost + (available - lost) / 2;
+                (lost, available) = await IsLostEverywhereAsync(middle) ? (middle, available) : (lost, middle);
+            }
+
+            if (available > _log.HighWatermark)
+                throw new RepairException("the log has changed");
+            RecoveryLogMessages.SegmentsLost(services.Logger, _log.TopicPartition, start, lost, "No replica has them, so the log now starts after them.");
+            await local.Workers.RunAsync(() => _log.MaybeIncrementLogStartOffset(available, "the loss of its oldest segments"));
+        }
+
+        if (_log.LogStartOffset < end)
+            return false;
+        damaged.Segment.LacksRecords = false;
+        await VerifyAgainAsync();
+        return true;
+    }
+
+    private async Task<bool> IsLostEverywhereAsync(long offset)
+    {
+        foreach (var broker in brokers)
+        {
+            try
+            {
+                await read(broker, offset);
+                return false;
+            }
+            catch (KafkaException e) when (e is not KafkaStorageException)
+            {
+                // A replica that is unreachable may have the offset.
+                if (e.ErrorCode is not (ErrorCode.OffsetOutOfRange or ErrorCode.CorruptMessage))
+                    return false;
+            }
+        }
+
+        return true;
     }
 
     private static async Task<bool> SucceedsAsync(Task verification, List<RepairException> failures)
@@ -156,7 +208,7 @@ internal sealed class SegmentRepair(
             index = (index + 1) % sources.Count;
         }
 
-        return copy.Bytes;
+        return _copyBytes = copy.Bytes;
     }
 
     private async Task RewriteAsync(bool replacesAll, Func<SegmentRewrite, Task> write)
@@ -166,7 +218,7 @@ internal sealed class SegmentRepair(
             // A follower that is catching up can hold compacted batches in its active segment.
             if (local.Active == damaged.Segment || replacesAll && local.OnDisk("reading", local.Active.HasOffsetGaps))
                 _log.Roll();
-            return new SegmentRewrite(damaged, local, services, replacesAll);
+            return new SegmentRewrite(damaged, local, services, replacesAll, _copyBytes);
         });
         try
         {

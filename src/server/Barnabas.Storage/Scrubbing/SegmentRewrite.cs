@@ -24,7 +24,8 @@ internal sealed class SegmentRewrite
     /// <param name="local">The log's files.</param>
     /// <param name="services">The log's services.</param>
     /// <param name="replacesAll">Whether all closed segments are replaced, with batches that may be compacted differently.</param>
-    public SegmentRewrite(DamagedSegment damaged, LocalLog local, LogServices services, bool replacesAll)
+    /// <param name="copyBytes">The size of the verified copy, which exceeds that of the local files if they were lost.</param>
+    public SegmentRewrite(DamagedSegment damaged, LocalLog local, LogServices services, bool replacesAll, long copyBytes)
     {
         (_log, _local, _services, _replacesAll) = (damaged.Log, local, services, replacesAll);
         using var maintenance = _log.Maintenance.Enter();
@@ -33,7 +34,8 @@ internal sealed class SegmentRewrite
         _sources = replacesAll ? _log.Segments[..^1] : [damaged.Segment];
         Offsets = new(0, 0, _nextOffset = _sources[0].BaseOffset, _log.EndOffsetOf(_sources[^1]), null);
         // Each attempt would otherwise fill the disk, and stop the other partitions.
-        var (space, bytes) = (local.OnDisk("repairing", () => services.Disk.Space(_log.LogDirectory.Path)), _sources.Sum(static source => (long)source.Size));
+        var space = local.OnDisk("repairing", () => services.Disk.Space(_log.LogDirectory.Path));
+        var bytes = Math.Max(copyBytes, _sources.Sum(static source => (long)source.Size));
         if (space.UsableBytes - bytes < 2 * DiskReserve.MarginOf(space))
             throw new RepairException($"the disk has no space for a copy of {bytes} bytes");
         if (!_log.Maintenance.TryBeginCompaction())

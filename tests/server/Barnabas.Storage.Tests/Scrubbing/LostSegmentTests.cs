@@ -1,6 +1,7 @@
 using Barnabas.Protocol;
 using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Loading;
+using Barnabas.Storage.Scrubbing;
 using Barnabas.Storage.Simulation;
 using Barnabas.Storage.Tests.Compaction;
 using Barnabas.Storage.Tests.Support;
@@ -8,7 +9,7 @@ using static Barnabas.Storage.Tests.Scrubbing.TestReplica;
 
 namespace Barnabas.Storage.Tests.Scrubbing;
 
-/// <summary>Segments of a compacted log that are deleted while the broker is stopped, and removals that must not be mistaken for that.</summary>
+/// <summary>Segments that are deleted or shortened while the broker is stopped, and removals that must not be mistaken for that.</summary>
 public sealed class LostSegmentTests
 {
     private const string ManifestPath = "/data/t-0/" + SegmentManifest.FileName;
@@ -60,7 +61,7 @@ public sealed class LostSegmentTests
         local.Start();
         Assert.Equal(1, local.Services.Faults.Corruptions);
         Assert.Contains(local.Logger.Warnings, line => line.Contains($"were lost, with offsets {from} to {to - 1}.", StringComparison.Ordinal));
-        Assert.Equal(remaining, local.Log.ReadOffsets());
+        Assert.Equal(remaining, local.Log.ReadOffsets(local.Log.LogStartOffset));
         local.Manager.Shutdown();
         AssertStartsIntact(local, "after the report");
     }
@@ -93,13 +94,85 @@ public sealed class LostSegmentTests
     [InlineData("full truncation")]
     public void An_outdated_manifest_is_harmless(string removal)
     {
+        foreach (var (weCrash, otherCrashes) in new[] { (false, false), (false, true), (true, false), (true, true) })
+        {
+            // Equal modification times, as after a restore with tar.
+            using var local = Keyed(msPerBatch: 0);
+            var manifest = local.Disk.ReadAllBytes(ManifestPath);
+            Remove(local, removal);
+            local.Manager.Shutdown();
+            local.Disk.WriteAtomically(ManifestPath, manifest);
+            local.Disk.DeleteFile("/data/" + LogFileNames.LogStartOffsetCheckpoint);
+            LastShutdownFile.Write(local.Disk, "/data", brokerEpoch: 7);
+            if (weCrash)
+                LastShutdownFile.Delete(local.Disk, "/data");
+            if (otherCrashes)
+                local.Disk.DeleteFile("/data/" + LogFileNames.CleanShutdownFile);
+            AssertStartsIntact(local, $"{removal}, {weCrash}, {otherCrashes}");
+        }
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public async Task A_compacted_segment_that_is_truncated_between_batches_is_repaired(int keptBatches, bool isClean)
+    {
         using var local = Keyed();
-        var manifest = local.Disk.ReadAllBytes(ManifestPath);
-        Remove(local, removal);
+        using var peer = Keyed();
+        var (state, path, size) = (KeyedLog.State(local.Log), local.Log.Segments[0].LogPath, local.Log.Segments[0].Size);
+        local.Stop(isClean);
+        local.Disk.SetLength(path, size / 4 * keptBatches);
+        local.Start();
+        await local.RepairAsync(peer);
+        Assert.Equal(state, KeyedLog.State(local.Log));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_oldest_segments_of_a_plain_log_are_fetched_again_with_an_explanation(bool isClean)
+    {
+        using var local = WithoutOldest(40, isClean);
+        using var peer = Filled();
+        Assert.Equal(0, local.Log.LogStartOffset);
+        Assert.Contains(local.Logger.Warnings, static line => line.Contains("kafka-delete-records.sh", StringComparison.Ordinal));
+        await local.RepairAsync(peer);
+        Assert.Equal(peer.Bytes(), local.Bytes());
+    }
+
+    [Theory]
+    [InlineData(20)]
+    [InlineData(40)]
+    public async Task The_log_starts_after_the_oldest_segments_that_all_replicas_have_lost(int peerStart)
+    {
+        using var local = WithoutOldest(40, isClean: true);
+        using var peer = WithoutOldest(peerStart, isClean: true);
+        await local.Log.RepairAsync(
+            local.Damage[0],
+            [0],
+            (_, offset) => offset < peerStart ? throw new KafkaException(ErrorCode.CorruptMessage) : Task.FromResult(peer.Fetch(offset)),
+            isCompacted: false
+        );
+        Assert.Equal((peerStart, 0), (local.Log.LogStartOffset, local.Damage.Count));
+        Assert.Equal(Enumerable.Range(peerStart, 50 - peerStart).Select(static offset => (long)offset), local.Log.ReadOffsets(peerStart));
         local.Manager.Shutdown();
-        local.Disk.WriteAtomically(ManifestPath, manifest);
-        local.Disk.DeleteFile("/data/" + LogFileNames.LogStartOffsetCheckpoint);
-        AssertStartsIntact(local, removal);
+        AssertStartsIntact(local, "after the repair");
+    }
+
+    [Fact]
+    public async Task The_oldest_segments_are_not_given_up_while_a_replica_is_unreachable()
+    {
+        using var local = WithoutOldest(20, isClean: true);
+        await Assert.ThrowsAsync<RepairException>(() =>
+            local.Log.RepairAsync(
+                local.Damage[0],
+                [0, 1],
+                static (broker, _) => throw new KafkaException(broker == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.BrokerNotAvailable),
+                isCompacted: false
+            )
+        );
+        Assert.Equal(0, local.Log.LogStartOffset);
     }
 
     [Fact]
@@ -111,6 +184,15 @@ public sealed class LostSegmentTests
         local.Disk.Overwrite(ManifestPath, 10, "xx"u8);
         AssertStartsIntact(local, "damaged");
         Assert.Equal(manifest, local.Disk.ReadAllBytes(ManifestPath));
+    }
+
+    private static TestReplica WithoutOldest(long end, bool isClean)
+    {
+        var replica = Filled();
+        replica.Stop(isClean);
+        replica.DeleteFiles(name => LogFileNames.TryParseOffset(name, out var offset) && offset < end);
+        replica.Start();
+        return replica;
     }
 
     private static void Remove(TestReplica replica, string removal)

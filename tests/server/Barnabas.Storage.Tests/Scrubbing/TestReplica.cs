@@ -110,7 +110,7 @@ internal sealed class TestReplica : IDisposable
         _fixture.Dispose();
     }
 
-    private ReplicaRecords Fetch(long offset)
+    public ReplicaRecords Fetch(long offset)
     {
         foreach (var segment in Log.Segments.Skip(Math.Max(0, LocalLog.IndexOfFloor(Log.Segments, offset))))
         {

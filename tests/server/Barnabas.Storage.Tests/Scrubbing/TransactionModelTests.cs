@@ -44,15 +44,14 @@ public sealed class TransactionModelTests
             using var model = new Model(seed);
             using var peer = new Model(seed);
             var (local, random) = (model.Replica, model.Random);
-            var segment = local.Log.Segments[random.Next(model.IsCompacted ? 0 : 1, local.Log.SegmentCount - 1)];
+            var segment = local.Log.Segments[random.Next(local.Log.SegmentCount - 1)];
             var (path, size) = (segment.LogPath, segment.Size);
             local.Manager.Shutdown();
             var damage = random.Next(3);
             if (damage == 0)
                 local.Disk.DeleteFile(path);
-            // A compacted segment that ends between two batches looks like the output of Apache Kafka's cleaner.
-            else if (damage == 1 && !model.IsCompacted)
-                local.Disk.SetLength(path, random.Next(size));
+            else if (damage == 1)
+                local.Disk.SetLength(path, random.Next(2) * random.Next(size));
             else
                 local.Disk.FlipBit(path, model.IsCompacted ? random.Next(17, 61) : random.Next(size));
             string[] lostPrefixes = ["none", Path.GetFileNameWithoutExtension(path), "0"];
@@ -137,15 +136,20 @@ public sealed class TransactionModelTests
         }
     }
 
-    [Fact]
-    public void The_only_copy_keeps_the_outcomes_of_the_transactions_that_ended_in_a_deleted_segment_or_reports_them()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_only_copy_keeps_the_outcomes_of_the_transactions_that_ended_in_a_lost_segment_or_reports_them(bool isEmptied)
     {
         foreach (var seed in TestSeeds.Range(Seeds))
         {
             using var model = new Model(seed);
             var baseOffset = model.Replica.Log.Segments[model.Random.Next(1, model.Replica.Log.SegmentCount - 1)].BaseOffset;
             model.StopOnlyCopy(isClean: true);
-            model.Replica.DeleteFiles(name => name.StartsWith(LogFileNames.ForOffset(baseOffset, ""), StringComparison.Ordinal));
+            if (isEmptied)
+                model.Replica.Disk.SetLength(TestReplica.PathOf(baseOffset), 0);
+            else
+                model.Replica.DeleteFiles(name => name.StartsWith(LogFileNames.ForOffset(baseOffset, ""), StringComparison.Ordinal));
             model.Replica.Start();
             Assert.Equal((seed, 1), (seed, model.Replica.Services.Faults.Corruptions));
             model.AssertOutcomes(allowsReported: true);
