@@ -14,7 +14,9 @@ internal static class LastShutdownFile
 
     /// <summary>Whether both files have the same epoch, or both are missing, as after a crash.</summary>
     public static bool Matches(IDisk disk, string logDirectory, CleanShutdownFile marker) =>
-        disk.FileExists(PathIn(logDirectory)) ? marker.ReadBrokerEpoch() is { } epoch && disk.ReadAllText(PathIn(logDirectory)) == Format(epoch) : !marker.Exists;
+        disk.FileExists(PathIn(logDirectory))
+            ? marker.ReadBrokerEpoch() is { } epoch && disk.ReadAllText(PathIn(logDirectory)) == Format(epoch)
+            : !marker.Exists;
 
     /// <summary>Deletes the file. If a crash restores it, the next start only discards the segment manifests.</summary>
     public static void Delete(IDisk disk, string logDirectory) => disk.DeleteFile(PathIn(logDirectory));

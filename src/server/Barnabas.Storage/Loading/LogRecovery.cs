@@ -116,7 +116,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Whether nothing suggests that compaction has left the offset gap after a segment, and its records have not been deleted.</summary>
-    public bool IsGapUnexplained(int index, long end) => segments[index + 1].BaseOffset > options.LogStartOffset && !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
+    public bool IsGapUnexplained(int index, long end) =>
+        segments[index + 1].BaseOffset > options.LogStartOffset && !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
 
     private bool WasFlushed(long offset) => options.HadCleanShutdown || offset < options.DurableOffset;
 

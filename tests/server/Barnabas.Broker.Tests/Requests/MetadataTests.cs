@@ -19,7 +19,14 @@ public sealed class MetadataTests
         for (var id = 1; id <= 2; id++)
         {
             var record = new RegisterBrokerRecord { BrokerId = id, Fenced = id == 1 || isOtherFenced };
-            record.EndPoints.Add(new() { Name = "PLAINTEXT", Host = "localhost", Port = 9092 });
+            record.EndPoints.Add(
+                new()
+                {
+                    Name = "PLAINTEXT",
+                    Host = "localhost",
+                    Port = 9092,
+                }
+            );
             delta.Replay(record, id);
         }
 
