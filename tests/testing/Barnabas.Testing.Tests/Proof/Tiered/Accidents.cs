@@ -37,6 +37,8 @@ internal sealed class Accidents(TieringTrial trial)
         foreach (var node in trial.Cluster.AllNodes)
             node.Kill();
         trial.Uploads.OnRemoteMetadataLost();
+        foreach (var history in trial.Histories)
+            history.OnMetadataRestored();
         backup.Restore(trial.Controller.Disks);
         foreach (var node in trial.Cluster.Nodes)
             DirectoryBackup.Delete(node.Disks, MetadataDirectoryOf(node));
