@@ -28,6 +28,12 @@ internal enum UnexplainedReason
 
     /// <summary>The cluster has no trace of the topic.</summary>
     UnknownTopic = 2,
+
+    /// <summary>The topic's settings lack tiering, and no disabling has requested the deletion of its segments.</summary>
+    NotTiered = 3,
+
+    /// <summary>The segments belong to partitions that the topic does not have.</summary>
+    MissingPartitions = 4,
 }
 
 /// <param name="Role">The broker's role.</param>
@@ -44,7 +50,7 @@ internal sealed record UnexplainedTopic(string Name, Uuid Id, UnexplainedReason 
 /// if the request has <see cref="TierStatus.RequestTag"/>.
 /// </summary>
 /// <param name="Ownership">Whether the broker owns the location.</param>
-/// <param name="Unexplained">At most <see cref="MaxTopics"/> topics. Only one broker of a cluster reports them.</param>
+/// <param name="Unexplained">At most <see cref="MaxTopics"/> topics. Only one broker of a cluster reports those that need a listing.</param>
 internal sealed record StoreStatus(OwnershipStatus Ownership, IReadOnlyList<UnexplainedTopic> Unexplained)
 {
     public const int MaxTopics = 100;

@@ -37,7 +37,7 @@ internal static class RemoteLocationChecks
                 + Summaries.Of(displaced.Select(static broker => broker.Status.Ownership.Marker))
         );
 
-        var topics = brokers.SelectMany(static broker => broker.Status.Unexplained).DistinctBy(static topic => topic.Id).ToLookup(static topic => topic.Reason);
+        var topics = brokers.SelectMany(static broker => broker.Status.Unexplained).DistinctBy(static topic => (topic.Id, topic.Reason)).ToLookup(static topic => topic.Reason);
         yield return Describe(
             Severity.Warning,
             "remote-topics-missing",
@@ -51,6 +51,21 @@ internal static class RemoteLocationChecks
             $"Topics with remote segments that are kept, although {TierReader.MetadataTopic} does not list them",
             topics[UnexplainedReason.UnlistedSegments],
             RestoreOrPrune
+        );
+        yield return Describe(
+            Severity.Warning,
+            "tiering-suspended",
+            "Topics that were tiered and whose settings have lost that, as after the restore of older metadata",
+            topics[UnexplainedReason.NotTiered],
+            "Their remote segments are kept, and their disks can fill. Check their retention settings, and set remote.storage.enable=true. To delete the "
+                + "remote records, disable tiering afterwards with remote.log.delete.on.disable=true."
+        );
+        yield return Describe(
+            Severity.Warning,
+            "remote-partitions-missing",
+            "Topics with remote segments of partitions that they do not have, as after the restore of older metadata",
+            topics[UnexplainedReason.MissingPartitions],
+            "Add the partitions again with kafka-topics.sh --alter. Each continues after its last remote segment."
         );
         yield return Describe(
             Severity.Info,

@@ -48,6 +48,8 @@ internal sealed class BrokerMetadataPublisher(
             authorizer?.Apply(image.Acls);
             if (delta.Configs is { } configs)
                 Apply("the dynamic configuration", image, () => config.Apply(image.Configs, configs));
+            if (replicas.Tiering is { } tiering)
+                Apply("the tiered topics", image, () => tiering.History.Update(delta, image));
             if (!_logsLoaded)
                 LoadLogs(image);
             Apply("the replicas", image, () => replicas.Apply(delta, image));
@@ -102,7 +104,7 @@ internal sealed class BrokerMetadataPublisher(
         _logsLoaded = true;
         logs.AssignmentOf = partition => ReplicaRedundancy.AssignmentOf(image, partition, localId);
         logs.Startup(
-            partition => LogConfigs.For(config.Current, image.Configs.ConfigsOf(ConfigResource.ForTopic(partition.Topic)), replicas.Tiering is not null),
+            partition => ReplicaSettings.LogConfigOf(image, partition.Topic, config.Current, replicas.Tiering?.History),
             (partition, topicId) =>
                 image.Topics.Find(topicId) is not { } topic
                 || topic.Name != partition.Topic

@@ -225,7 +225,7 @@ internal sealed partial class ReplicaManager(
     }
 
     private Lazy<ReplicaSettings> SettingsOf(string topic, MetadataImage image) =>
-        new(() => new ReplicaSettings(image, topic, config.Current, Tiering is not null));
+        new(() => new ReplicaSettings(image, topic, config.Current, Tiering?.History));
 
     private bool LacksRemoteStorage(MetadataImage image, string topic) => Tiering is null && TieredTopics.IsTiered(image, topic);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Tiering;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Image;
 using Barnabas.Storage;
@@ -23,10 +24,10 @@ internal sealed class ReplicaSettings
     private readonly HashSet<int> _leaderThrottled;
     private readonly HashSet<int> _followerThrottled;
 
-    public ReplicaSettings(MetadataImage image, string topic, BrokerConfig broker, bool hasRemoteStorage)
+    public ReplicaSettings(MetadataImage image, string topic, BrokerConfig broker, TieredTopicHistory? tiering)
     {
         var overrides = image.Configs.ConfigsOf(ConfigResource.ForTopic(topic));
-        Log = LogConfigs.For(broker, overrides, hasRemoteStorage);
+        Log = LogConfigOf(image, topic, broker, tiering);
         MinInSync = MinInSyncReplicas.Of(image, topic, broker);
         _leaderThrottled = ThrottledPartitions(overrides.GetValueOrDefault("leader.replication.throttled.replicas", ""), broker.NodeId);
         _followerThrottled = ThrottledPartitions(overrides.GetValueOrDefault("follower.replication.throttled.replicas", ""), broker.NodeId);
@@ -35,6 +36,10 @@ internal sealed class ReplicaSettings
     public LogConfig Log { get; }
 
     public int MinInSync { get; }
+
+    /// <summary>Builds the configuration of a topic's logs. The history is null on a broker without remote storage.</summary>
+    public static LogConfig LogConfigOf(MetadataImage image, string topic, BrokerConfig broker, TieredTopicHistory? tiering) =>
+        LogConfigs.For(broker, tiering?.OverridesOf(image, topic) ?? image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)), tiering is not null);
 
     public ThrottleSides ThrottlesOf(int partition) =>
         (_leaderThrottled.Contains(AllPartitions) || _leaderThrottled.Contains(partition) ? ThrottleSides.Leader : ThrottleSides.None)

@@ -1,5 +1,6 @@
 using Barnabas.Broker.Replication;
 using Barnabas.Storage;
+using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Planning;
 
 namespace Barnabas.Broker.Tiering;
@@ -22,7 +23,7 @@ internal sealed class CopyVerifier(Partition partition, TieringContext context, 
                 break;
             case TierAction.Verify verify:
                 foreach (var segment in verify.Segments)
-                    planner.OnVerified(segment, (await context.Layout.FindDamageAsync(segment, cancellation))?.Message.TrimEnd('.'), context.Elapsed);
+                    await VerifyAsync(segment, log, view, cancellation);
                 break;
             case TierAction.ReportUnusableCopy copy:
                 TieringLogMessages.SegmentNotVerified(context.Logger, copy.Segment, copy.Reason);
@@ -41,4 +42,16 @@ internal sealed class CopyVerifier(Partition partition, TieringContext context, 
 
     public Task ListAsync(TierAction.ListObjects listing, ReplicaView view, CancellationToken cancellation) =>
         context.Listings.RunAsync(async () => planner.OnListed(view, await context.Layout.FindUnlistedAsync(listing.Segments, cancellation)), cancellation);
+
+    // A segment with other records gets no result. Readers could not distinguish it from a second upload, so the local records must stay.
+    private async Task VerifyAsync(RemoteSegment segment, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
+    {
+        var damage = await context.Layout.FindDamageAsync(segment, cancellation);
+        if (damage is null && planner.NeedsComparison(segment) && await context.Comparison.DiffersAsync(segment, log, view.Log))
+            throw new InvalidDataException(
+                $"the segment {segment} has other records than the log, as after the restore of a backup. The local segments are kept. To resume uploads, "
+                    + "save the remote records with barnabas tiered-storage restore, disable tiering with deletion, and enable it again"
+            );
+        planner.OnVerified(segment, damage?.Message.TrimEnd('.'), context.Elapsed);
+    }
 }

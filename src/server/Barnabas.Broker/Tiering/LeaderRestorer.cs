@@ -4,6 +4,7 @@ using Barnabas.Storage;
 using Barnabas.Storage.Segments;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Reading;
 using Barnabas.Tiering.Stores;
@@ -23,7 +24,7 @@ internal sealed record LogRestart(int LastEpoch, long EndOffset, RemotePrefix? P
 internal sealed class LeaderRestorer(TieringContext context, SegmentReader segments, LogManager logs, LeaderEpochRaiser epochs)
 {
     /// <returns>Null if the log stays as it is.</returns>
-    public async Task<LogRestart?> PlanAsync(Partition partition, LogContinuation continuation, StoreSurvey? survey)
+    public async Task<LogRestart?> PlanAsync(Partition partition, LogContinuation continuation, StoreSurvey? survey, CancellationToken cancellation)
     {
         var later = continuation.FindLaterSegments();
         if (later.Count == 0)
@@ -31,12 +32,18 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         // An unmounted directory looks like this.
         if (survey is not { Ids.Count: > 0 })
             throw new IOException($"the store lacks the segment {later[0]} and all others. Mount or correct its location, or copy the objects to it");
+        var isIntact = continuation.HasRecords || (partition.Log.HadSegments && partition.Doubt != LogDoubt.Behind);
+        if (isIntact && later.Find(IsUnrecorded) is { } foreign && await context.Ownership.FindCopyAsync(cancellation) is { } copy)
+        {
+            RemoteEndLogMessages.NotContinued(context.Logger, foreign, $"a copy of this broker ({copy}) has used the location, and may have uploaded it");
+            later.RemoveAll(IsUnrecorded);
+        }
         foreach (var segment in later)
         {
             try
             {
                 var history = await segments.ReadPrefixAsync(segment, continuation.Log.LogStartOffset);
-                if (await FindConflictAsync(partition, continuation, survey, segment, history) is { } conflict)
+                if (await FindConflictAsync(partition, continuation, survey, segment, history, cancellation) is { } conflict)
                 {
                     RemoteEndLogMessages.NotContinued(context.Logger, segment, conflict);
                     return null;
@@ -51,6 +58,8 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
             }
         }
         return null;
+
+        bool IsUnrecorded(RemoteSegment segment) => !continuation.IsRecorded(segment);
     }
 
     /// <returns>False if the leader has first raised its epoch, and has to plan again in the new one.</returns>
@@ -105,7 +114,8 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         LogContinuation continuation,
         StoreSurvey survey,
         RemoteSegment last,
-        RemotePrefix history
+        RemotePrefix history,
+        CancellationToken cancellation
     )
     {
         if (!continuation.HasRecords)
@@ -113,7 +123,7 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         var (state, offset) = (continuation.Log, continuation.Log.LogEndOffset - 1);
         var copies = continuation.IsPrefixOf(history) ? continuation.FindCopiesOfLastBatch().FindAll(copy => survey.Ids.Contains(copy.Id)) : [];
         if (copies.Count == 0)
-            return continuation.IsRecorded(last) ? null : "it may belong to a copy of this cluster, because the store lacks this log's last batch";
+            return continuation.IsRecorded(last) || await IsExpiredBackupAsync(partition, continuation, history, cancellation) ? null : "it may belong to a copy of this cluster, because the store lacks this log's last batch";
         HashSet<uint> checksums = [];
         if (offset >= state.LocalLogStartOffset)
             AddChecksum(await context.Workers.RunAsync(() => partition.Log.Read(offset, 1, FetchIsolation.LogEnd, minOneMessage: true)));
@@ -130,4 +140,11 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
             }
         }
     }
+
+    /// <summary>Whether the log is a backup that has just been restored, and all of whose records the cluster has deleted since it was taken.</summary>
+    private async Task<bool> IsExpiredBackupAsync(Partition partition, LogContinuation continuation, RemotePrefix history, CancellationToken cancellation) =>
+        partition.Log.RecordsAppended == 0
+        && continuation.LastEpoch <= history.Epochs[0].Epoch
+        && context.Ownership.IsRestored
+        && await new DeletionMarker(context.Layout, partition.Id).ReadAsync(cancellation) >= continuation.Log.LogEndOffset;
 }

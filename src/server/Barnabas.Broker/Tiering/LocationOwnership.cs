@@ -30,6 +30,7 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
     private (string Key, LocationClaim Claim)? _current;
     private OwnerMarker? _saved;
     private long _readTimestamp;
+    private volatile bool _isMarkerMissing;
 
     /// <summary>Raised when the state has changed.</summary>
     public event Action? Changed;
@@ -44,6 +45,9 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
         _latest is var latest && latest.State is ClaimState.Contested or ClaimState.Displaced
             ? new(latest.State == ClaimState.Displaced ? LocationRole.Displaced : LocationRole.Contested, _incarnation, latest.Marker, latest.Rival)
             : new(latest.State == ClaimState.Owner ? LocationRole.Owner : LocationRole.Undecided, _incarnation, latest.Marker, "");
+
+    /// <summary>Whether another process has used the location since the previous one of this directory. Known after <see cref="FindCopyAsync"/>.</summary>
+    public bool IsRestored => _latest.HasUnknownPredecessor;
 
     private string SavedPath => Path.Combine(directory, SavedFile);
 
@@ -60,6 +64,14 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
     {
         if (await CheckNowAsync(cancellation) is not { State: ClaimState.Owner, IsRead: true } and var outcome)
             throw outcome.ToException();
+    }
+
+    /// <summary>Returns the <see cref="OwnerMarker.Copy"/> of this broker.</summary>
+    /// <exception cref="IOException">The store failed.</exception>
+    public async Task<string?> FindCopyAsync(CancellationToken cancellation)
+    {
+        var outcome = _latest.State == ClaimState.Unknown && context.Segments.HasTopic ? await CheckNowAsync(cancellation) : _latest;
+        return outcome is { State: ClaimState.Unknown, Failure: not null } && !_isMarkerMissing ? throw outcome.ToException() : outcome.Copy;
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -108,6 +120,7 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
             {
                 isRead = false;
                 var (exists, found) = await OwnerMarker.ReadAsync(store, key, stopping);
+                _isMarkerMissing = !exists;
                 // Nothing is written to the mount point of a missing volume.
                 if (!exists && _saved is not null)
                     await new StoreHistoryCheck(context).BeforeClaimAsync(stopping);
@@ -128,7 +141,7 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
         }
         if (_latest.State == ClaimState.Unknown && claim is { State: ClaimState.Waiting, UnknownPredecessor: { } predecessor })
             OwnershipLogMessages.UsedByAnother(context.Logger, name, predecessor.Origin);
-        return new(claim.State, isRead, failure, name, claim.Rival?.Origin ?? "");
+        return new(claim.State, isRead, failure, name, claim.Rival?.Origin ?? "") { Copy = claim.Copy, HasUnknownPredecessor = claim.UnknownPredecessor is not null };
     }
 
     private void Publish(Outcome outcome)
@@ -170,6 +183,10 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
 
     private sealed record Outcome(ClaimState State, bool IsRead = false, string? Failure = null, string Marker = "", string Rival = "")
     {
+        public string? Copy { get; init; }
+
+        public bool HasUnknownPredecessor { get; init; }
+
         public bool AllowsUploads => State is ClaimState.Owner or ClaimState.Contested;
 
         public IOException ToException() =>

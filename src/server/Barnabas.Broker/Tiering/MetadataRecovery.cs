@@ -12,6 +12,7 @@ namespace Barnabas.Broker.Tiering;
 internal sealed class MetadataRecovery(TopicIdPartition partition, TieringContext context)
 {
     private const int RecordsPerBatch = 256;
+    private const int MaxLoggedSegments = 6;
 
     /// <returns>Whether the store has a segment with offsets of the gap.</returns>
     /// <exception cref="IOException">The store failed.</exception>
@@ -19,12 +20,37 @@ internal sealed class MetadataRecovery(TopicIdPartition partition, TieringContex
     {
         var found = await FindAsync(remote, cancellation);
         var needed = found.FindAll(segment => segment.StartOffset < gap.EndOffset && segment.NextOffset > gap.StartOffset);
+        var ambiguous = await FindAmbiguousAsync(remote, needed);
+        if (ambiguous.Count > 0)
+        {
+            needed.RemoveAll(ambiguous.Contains);
+            found = needed;
+            var conflict = $"the store has two histories with the same leader epochs, in {string.Join(", ", ambiguous.Take(MaxLoggedSegments))}. Their "
+                + "offsets are not served. Move the objects of the abandoned history out of the store";
+            context.ReportFailure("choose the remote segments of", partition.TopicPartition, new InvalidDataException(conflict));
+        }
         // The others may belong to an abandoned history. As unfinished copies they are never read, and are deleted once they are redundant.
         await AppendAsync(found.Where(segment => needed.Count > 0 && remote.Find(segment.Id) is null).Select(Started), cancellation);
         await AppendAsync(needed.Select(Finished), cancellation);
         if (needed.Count > 0)
             TieringLogMessages.MetadataRecovered(context.Logger, gap.StartOffset, gap.EndOffset - 1, partition.TopicPartition, needed.Count);
         return needed.Count > 0;
+    }
+
+    /// <summary>Returns the segments, which are ordered by offset, that have other records than another one or a recorded one.</summary>
+    private async Task<HashSet<RemoteSegment>> FindAmbiguousAsync(RemotePartition remote, List<RemoteSegment> segments)
+    {
+        HashSet<RemoteSegment> ambiguous = [];
+        foreach (var (index, segment) in segments.Index())
+        {
+            var later = segments.Skip(index + 1).TakeWhile(other => other.StartOffset < segment.NextOffset);
+            foreach (var other in later.Concat(remote.Readable(segment.StartOffset, segment.NextOffset)))
+            {
+                if (await context.Comparison.DiffersAsync(segment, other))
+                    ambiguous.UnionWith([segment, other]);
+            }
+        }
+        return ambiguous;
     }
 
     private async Task<List<RemoteSegment>> FindAsync(RemotePartition remote, CancellationToken cancellation)

@@ -65,4 +65,15 @@ internal static partial class OwnershipLogMessages
 
     [LoggerMessage(2479, LogLevel.Warning, "Failed to search {Location} for unexplained objects: {Reason}. Retrying.")]
     public static partial void ScanFailed(ILogger logger, string location, string reason);
+
+    [LoggerMessage(
+        2468,
+        LogLevel.Warning,
+        "The topic {Topic} was tiered, and its settings have lost that without a later disabling, as after the restore of older metadata. Its remote "
+            + "records stay readable, and nothing is uploaded or expires. Check its retention settings, and set remote.storage.enable=true."
+    )]
+    public static partial void TieringSuspended(ILogger logger, string topic);
+
+    [LoggerMessage(2469, LogLevel.Warning, "Failed to {Action} {Path}, which protects tiered topics if older metadata is restored: {Reason}.")]
+    public static partial void HistoryFailed(ILogger logger, string action, string path, string reason);
 }

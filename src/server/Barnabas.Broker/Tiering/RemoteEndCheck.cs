@@ -113,7 +113,7 @@ internal sealed class RemoteEndCheck(
 
     private async Task ResolveAsync(int leaderEpoch, LogContinuation continuation, StoreSurvey? survey, CancellationToken cancellation)
     {
-        var restart = await restorer.PlanAsync(partition, continuation, survey);
+        var restart = await restorer.PlanAsync(partition, continuation, survey, cancellation);
         if (restart is not null)
         {
             partition.RaiseDoubt(LogDoubt.Behind);

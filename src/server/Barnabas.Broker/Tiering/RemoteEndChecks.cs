@@ -20,6 +20,8 @@ internal sealed class RemoteEndChecks(TieringContext context, LeaderRestorer res
     /// <summary>Called when a replica has been opened.</summary>
     public void OnCreated(Partition partition)
     {
+        if (partition is { Doubt: LogDoubt.None, IsLeader: true, Log.Config.Tiering: not null } && !IsOfNewTopic(partition))
+            partition.RaiseDoubt(LogDoubt.Unclean);
         if (partition is not { Doubt: LogDoubt.Loaded, Log: { Config.Tiering: not null } log })
             return;
         if (log.LogStartOffset == log.LogEndOffset && new BehindMarker(disk, partition).Exists())
@@ -73,6 +75,10 @@ internal sealed class RemoteEndChecks(TieringContext context, LeaderRestorer res
         // A call to a hung network file system cannot be cancelled.
         await stopped.WaitAsync(StopTimeout, context.Time).Ended();
     }
+
+    // A partition that is added to a topic may have existed before older metadata was restored. The cache still has the image before the replica's.
+    private bool IsOfNewTopic(Partition partition) =>
+        context.Metadata.Image is { Provenance.LastContainedOffset: >= 0 } previous && previous.Topics.Find(partition.TopicId) is null;
 
     private void Start(Partition partition)
     {

@@ -78,6 +78,8 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         var cacheBytes = MemoryBudgets.OfProcess.RemoteCache(core.Config);
         _cache = new(cacheBytes, time);
         var segments = new SegmentReader(new(Context.Layout, _cache, _stopping.Token));
+        Context.Comparison = new(segments, workers);
+        History = new(core.Logs, core.Environment.Disk, core.Quorum.Loader.TieringDisablings, logger);
         // A running read has a buffer while it waits for the store.
         var running = new AsyncLimiter(() => (int)Math.Clamp(cacheBytes / 4 / SegmentDownloads.BlockBytes, MinRunningReads, int.MaxValue));
         Reads = new(Context, segments, FetchQuotaOf(core.Config, time), running, MemoryBudgets.OfProcess.FetchResponses / 2);
@@ -101,7 +103,10 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
 
     public ReplicaRestorer Restorer { get; }
 
-    public Client.Admin.StoreStatus StoreStatus => new(Context.Ownership.Status, _scan.Topics);
+    public TieredTopicHistory History { get; }
+
+    public Client.Admin.StoreStatus StoreStatus =>
+        new(Context.Ownership.Status, [.. OutdatedMetadata.FindTopics(Context, History, Replicas).Concat(_scan.Topics).Take(Client.Admin.StoreStatus.MaxTopics)]);
 
     /// <summary>The replicas that are tiered or still have remote segments.</summary>
     public List<TieredReplica> Replicas

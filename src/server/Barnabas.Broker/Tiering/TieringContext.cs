@@ -49,6 +49,9 @@ internal sealed class TieringContext
     /// <summary>Set once, right after construction.</summary>
     public LocationOwnership Ownership { get; set; } = null!;
 
+    /// <summary>Set once, right after construction.</summary>
+    public RecordComparison Comparison { get; set; } = null!;
+
     public TieringTraffic Traffic { get; } = new();
 
     /// <summary>Limits the searches for lost objects, each of which holds the names of a partition's objects in memory.</summary>

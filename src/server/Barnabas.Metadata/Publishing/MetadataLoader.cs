@@ -66,6 +66,8 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
 
     internal RemovedTopics RemovedTopics { get; } = new();
 
+    internal TieringDisablings TieringDisablings { get; } = new();
+
     /// <summary>Adds a publisher. Its first update contains the complete state.</summary>
     public void InstallPublisher(IMetadataPublisher publisher, IMetadataPublisher? insteadOf = null) =>
         _loop.Post(() =>
@@ -88,6 +90,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
                 foreach (var value in snapshot.Records)
                     delta.Replay(MetadataRecordSerde.Deserialize(value).Record, provenance.LastContainedOffset);
                 delta.FinishSnapshot();
+                TieringDisablings.SnapshotOffset = provenance.LastContainedOffset;
                 _transactions.Clear();
                 Advance(delta, provenance, provenance.LastContainedOffset);
                 _snapshots.Reset();
@@ -114,6 +117,8 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
                             delta.Replay(record, offset);
                             if (record is RemoveTopicRecord removal)
                                 RemovedTopics.Add(removal.TopicId);
+                            else if (record is ConfigRecord config)
+                                TieringDisablings.Replay(config, offset);
                         }
                         visible.Clear();
                     }

@@ -53,6 +53,9 @@ internal sealed class LocationClaim(Uuid incarnation, string origin, TimeSpan in
     /// <summary>The marker that this process found at first, if it was not written from this data directory. Otherwise null.</summary>
     public OwnerMarker? UnknownPredecessor { get; private set; }
 
+    /// <inheritdoc cref="OwnerMarker.Copy"/>
+    public string? Copy => _own?.Copy;
+
     // A store that is full rejects the claim, and only deletions can change that.
     private bool IsStoreFull => _unchangedFor >= _lease * LeasesWithoutWrites;
 
@@ -101,7 +104,19 @@ internal sealed class LocationClaim(Uuid incarnation, string origin, TimeSpan in
     {
         UnknownPredecessor = found?.Incarnation == saved?.Incarnation ? null : found;
         var generation = Math.Max(saved?.Generation ?? 0, found?.Generation ?? 0) + 1;
-        return new(incarnation, Math.Min(generation, uint.MaxValue), interval, saved is { IsDisplaced: true }, [], origin);
+        return new(incarnation, Math.Min(generation, uint.MaxValue), interval, saved is { IsDisplaced: true }, [], origin) { Copy = FindCopy(found) };
+    }
+
+    // A restored backup finds the marker of its own origin, or has itself been moved. A displaced process has uploaded nothing.
+    private string? FindCopy(OwnerMarker? found)
+    {
+        if (found is null || saved is null)
+            return null;
+        if (found.Incarnation == saved.Incarnation)
+            return found.Copy;
+        if (saved.Origin != OwnerMarker.Printable(origin) || found.Origin == saved.Origin)
+            return null;
+        return found.IsDisplaced ? saved.Copy : found.Origin;
     }
 
     private OwnerMarker Answer(OwnerMarker own, OwnerMarker other)

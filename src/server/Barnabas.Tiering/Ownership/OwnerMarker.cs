@@ -22,6 +22,9 @@ internal sealed record OwnerMarker(Uuid Incarnation, long Generation, TimeSpan I
     private const int MaxBytes = 4096;
     private const int MaxOriginLength = 300;
 
+    /// <summary>The origin of a copy that used the location while the writer's directory was stopped, or null.</summary>
+    public string? Copy { get; init; }
+
     /// <summary>
     /// Returns the name of a broker's marker. The ID of <c>__remote_log_metadata</c> identifies the cluster: every copy that knows a remote segment has it,
     /// whereas unrelated clusters often share a cluster ID from an example.
@@ -56,15 +59,15 @@ internal sealed record OwnerMarker(Uuid Incarnation, long Generation, TimeSpan I
             return null;
         var others = seen.Split(',').Select(static id => Uuid.TryParse(id, out var other) ? other : Uuid.Zero).Where(static id => id != Uuid.Zero);
         var interval = TimeSpan.FromMilliseconds(Math.Min(intervalMs, MaxInterval.TotalMilliseconds));
-        return new(incarnation, generation, interval, isDisplaced, [.. others.Take(MaxSeen)], Printable(origin));
+        return new(incarnation, generation, interval, isDisplaced, [.. others.Take(MaxSeen)], Printable(origin)) { Copy = values.TryGetValue("copy", out var copy) ? Printable(copy) : null };
     }
 
     public string ToText() =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"incarnation={Incarnation}\ngeneration={Generation}\ninterval.ms={(int)Interval.TotalMilliseconds}\n"
-                + $"displaced={(IsDisplaced ? "true" : "false")}\nseen={string.Join(',', Seen)}\norigin={Printable(Origin)}\n"
+                + $"displaced={(IsDisplaced ? "true" : "false")}\nseen={string.Join(',', Seen)}\n{(Copy is null ? "" : $"copy={Printable(Copy)}\n")}origin={Printable(Origin)}\n"
         );
 
-    private static string Printable(string text) => string.Concat(text.Take(MaxOriginLength).Select(static c => char.IsControl(c) ? '?' : c));
+    public static string Printable(string text) => string.Concat(text.Take(MaxOriginLength).Select(static c => char.IsControl(c) ? '?' : c));
 }

@@ -5,7 +5,7 @@ namespace Barnabas.Tiering.Planning;
 
 /// <summary>
 /// Decides the next actions of one tiered replica, and alone decides that a copy is safe: its upload is recorded as finished, it has the replica's leader
-/// epochs, and this broker has found its objects. Each Plan method serves one loop, so that a hung upload delays no other action, and returns null if
+/// epochs and records, and this broker has found its objects. Each Plan method serves one loop, so that a hung upload delays no other, and returns null if
 /// nothing is due. The loops and the readers report facts through the On methods. Performs no I/O. Thread-safe.
 /// </summary>
 internal sealed class TierPlanner
@@ -33,6 +33,13 @@ internal sealed class TierPlanner
 
     /// <summary>Whether the latest verification found a missing or corrupt object. Takes no lock.</summary>
     public bool IsDamaged(RemoteSegment segment) => _copies.IsDamaged(segment);
+
+    /// <summary>Whether a verification must also compare the segment with the local records, because this broker has neither uploaded nor verified it.</summary>
+    public bool NeedsComparison(RemoteSegment segment)
+    {
+        lock (_lock)
+            return !_copies.IsIntact(segment);
+    }
 
     /// <summary>Plans the release of local segments, the verifications and their reports. They share a loop, so that they take effect in order.</summary>
     public TierAction? PlanVerification(ReplicaView view)
@@ -117,7 +124,10 @@ internal sealed class TierPlanner
     {
         if (view is not { IsLeader: true, AreDeletionsPaused: false })
             return null;
-        var segments = RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged);
+        // The log start offset of an untiered log is that of its local segments, and is no reason to delete.
+        var segments = view.Config is { Tiering: null, DeletesRemoteLogOnDisable: false }
+            ? view.Remote.Unreadable().FindAll(static segment => segment.State == RemoteSegmentState.DeleteStarted)
+            : RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged);
         segments.AddRange(RemoteRetention.ExpiredAbandoned(view.Remote, view.Log, view.Config, view.LeaderEpoch, view.NowMs));
         return segments.Count > 0 ? new(segments, RequiresDisabledTopic: !view.IsTiered) : null;
     }

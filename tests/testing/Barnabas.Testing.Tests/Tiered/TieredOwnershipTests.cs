@@ -1,9 +1,11 @@
+using System.Text;
 using Barnabas.Client.Admin;
 using Barnabas.Operations.Health;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Testing.Worlds;
+using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Ownership;
 using static Barnabas.Testing.Tests.Tiered.TieredScenario;
 
@@ -14,6 +16,7 @@ public sealed class TieredOwnershipTests
 {
     private const string Data = "/data";
     private const string MetadataLog = "/data/__cluster_metadata-0";
+    private const string RemoteMetadata = $"/data/{RemoteLogRecords.Topic}-0";
 
     [Theory]
     [InlineData(MetadataLog, "remote-topics-missing")]
@@ -37,6 +40,160 @@ public sealed class TieredOwnershipTests
 
         Assert.Equal(objects, scenario.Store.SegmentKeys);
         Assert.Contains(Topic, Assert.Single(Findings(scenario, scenario.Cluster), finding => finding.Code == code).Problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Metadata_that_predates_the_enabling_suspends_the_topic_and_keeps_its_records(bool wasDisabled, bool hasMetadataTopic)
+    {
+        var scenario = new TieredScenario(1, "metadata.log.max.snapshot.interval.ms=1000");
+        if (hasMetadataTopic)
+            scenario.Create("early", [1], 1, "remote.storage.enable=true");
+        scenario.Create(Topic, [1], 1, $"internal.segment.bytes={SegmentBytes}", $"remote.storage.enable={wasDisabled}", "retention.ms=10000");
+        if (wasDisabled)
+            scenario.ConfigureTopic(Topic, "remote.storage.enable=false", "remote.log.delete.on.disable=true");
+        scenario.Advance(2);
+        var backup = BackUp(scenario, MetadataLog);
+        scenario.ConfigureTopic(Topic, "remote.storage.enable=true", "local.retention.bytes=1", "retention.ms=-1");
+        scenario.Append(4);
+        scenario.AwaitLocalStart(3);
+
+        Restore(scenario, MetadataLog, backup);
+        scenario.Advance(20);
+        scenario.Restart(1);
+        scenario.Advance(10);
+
+        Assert.Equal(Range(0, 4), scenario.Consume());
+        Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "tiering-suspended");
+        scenario.ConfigureTopic(Topic, "remote.storage.enable=true", "local.retention.bytes=1", "retention.ms=-1");
+        scenario.Append(2);
+        scenario.AwaitLocalStart(5);
+        Assert.Equal(Range(0, 6), scenario.Consume());
+        Assert.DoesNotContain(Findings(scenario, scenario.Cluster), finding => finding.Code == "tiering-suspended");
+        scenario.ConfigureTopic(Topic, "remote.storage.enable=false", "remote.log.delete.on.disable=true");
+        scenario.Await(() => scenario.StoredOffsets.Count == 0);
+    }
+
+    [Fact]
+    public void A_disabling_that_a_stopped_broker_has_missed_deletes_its_segments()
+    {
+        var scenario = new TieredScenario(3);
+        scenario.CreateOffloaded([1], 4);
+        scenario.Stop(scenario.Cluster.Nodes[0]);
+
+        scenario.ConfigureTopic(Topic, "remote.storage.enable=false", "remote.log.delete.on.disable=true");
+        scenario.Start(scenario.Cluster.Nodes[0]);
+
+        scenario.Await(() => scenario.StoredOffsets.Count == 0);
+        Assert.Equal([3], scenario.Consume());
+    }
+
+    [Fact]
+    public void A_partition_that_is_added_again_after_a_metadata_restore_continues_after_its_segments()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var backup = BackUp(scenario, MetadataLog);
+        AddPartition();
+        scenario.Append(4, partition: 1);
+        scenario.AwaitLocalStart(3, partition: 1);
+        Restore(scenario, MetadataLog, backup);
+        scenario.Advance(3);
+        Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "remote-partitions-missing");
+
+        AddPartition();
+        scenario.Append(4, partition: 1);
+
+        scenario.AwaitLocalStart(6, partition: 1);
+        Assert.Equal([0, 1, 2, 4, 5, 6, 7], scenario.Consume(partition: 1));
+
+        void AddPartition() => scenario.Admin(admin => admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [Topic] = new(2) }));
+    }
+
+    [Fact]
+    public void A_recorded_segment_with_other_records_in_the_same_epoch_releases_no_local_segment()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var backup = BackUp(scenario, Data);
+        scenario.Append(3);
+        scenario.AwaitLocalStart(4);
+        var recorded = BackUp(scenario, RemoteMetadata);
+        scenario.Store.IsDown = true;
+        Restore(scenario, Data, backup);
+        scenario.Append(4);
+
+        Restore(scenario, RemoteMetadata, recorded);
+        scenario.Store.Heal();
+
+        scenario.Await(() => scenario.HasLogged("has other records than the log"), 60);
+        scenario.Advance(5);
+        Assert.Equal([0, 1, 5, 6, 7, 8], scenario.Consume());
+    }
+
+    [Fact]
+    public void Metadata_recovery_serves_neither_of_two_histories_with_the_same_epoch()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var backup = BackUp(scenario, Data);
+        scenario.Append(3);
+        scenario.AwaitLocalStart(4);
+        scenario.Store.IsDown = true;
+        Restore(scenario, Data, backup);
+        scenario.Append(4);
+        scenario.Store.Heal();
+        scenario.Await(() => scenario.Log(1).LocalLogStartOffset == 5, 60);
+        var objects = scenario.Store.SegmentKeys;
+
+        Restore(scenario, RemoteMetadata, []);
+
+        scenario.Await(() => scenario.HasLogged("two histories with the same leader epochs"), 60);
+        scenario.Advance(10);
+        Assert.Empty(scenario.Remote(1)!.Readable(2, 4));
+        Assert.Equal(objects, scenario.Store.SegmentKeys);
+        Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "remote-records-lost");
+    }
+
+    [Fact]
+    public void A_backup_whose_records_have_all_expired_continues_after_the_retained_segments()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var backup = BackUp(scenario, Data);
+        scenario.Append(6);
+        scenario.AwaitLocalStart(7);
+        scenario.DeleteRecords(4);
+        scenario.Await(() => scenario.StoredOffsets is [4, 5, 6]);
+
+        Restore(scenario, Data, backup);
+        scenario.Await(() => scenario.HasLogged("starts at offset 4 and continues at offset 7"));
+        scenario.Append(1);
+
+        Assert.Equal([4, 5, 6, 8], scenario.Consume());
+    }
+
+    [Fact]
+    public void The_original_does_not_adopt_the_uploads_of_a_copy_that_ran_meanwhile_and_reports_them()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 2);
+        var original = BackUp(scenario, Data);
+        scenario.Append(4);
+        scenario.AwaitLocalStart(5);
+        // All simulated nodes have the same host name and directory.
+        var (key, content) = scenario.Store.Objects.Single(entry => entry.Key.Contains(OwnerMarker.NamePrefix, StringComparison.Ordinal));
+        scenario.Store.Objects[key] = Encoding.UTF8.GetBytes((OwnerMarker.Parse(Encoding.UTF8.GetString(content))! with { Origin = "test:/copy" }).ToText());
+
+        Restore(scenario, Data, original);
+        scenario.Advance(10);
+        scenario.Restart(1);
+        scenario.Advance(15);
+
+        Assert.Equal([0, 1], scenario.Consume());
+        Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "remote-segments-unlisted");
     }
 
     [Fact]
