@@ -37,7 +37,10 @@ internal static class RemoteLocationChecks
                 + Summaries.Of(displaced.Select(static broker => broker.Status.Ownership.Marker))
         );
 
-        var topics = brokers.SelectMany(static broker => broker.Status.Unexplained).DistinctBy(static topic => (topic.Id, topic.Reason)).ToLookup(static topic => topic.Reason);
+        var topics = brokers
+            .SelectMany(static broker => broker.Status.Unexplained)
+            .DistinctBy(static topic => (topic.Id, topic.Reason))
+            .ToLookup(static topic => topic.Reason);
         yield return Describe(
             Severity.Warning,
             "remote-topics-missing",

@@ -123,7 +123,9 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         var (state, offset) = (continuation.Log, continuation.Log.LogEndOffset - 1);
         var copies = continuation.IsPrefixOf(history) ? continuation.FindCopiesOfLastBatch().FindAll(copy => survey.Ids.Contains(copy.Id)) : [];
         if (copies.Count == 0)
-            return continuation.IsRecorded(last) || await IsExpiredBackupAsync(partition, continuation, history, cancellation) ? null : "it may belong to a copy of this cluster, because the store lacks this log's last batch";
+            return continuation.IsRecorded(last) || await IsExpiredBackupAsync(partition, continuation, history, cancellation)
+                ? null
+                : "it may belong to a copy of this cluster, because the store lacks this log's last batch";
         HashSet<uint> checksums = [];
         if (offset >= state.LocalLogStartOffset)
             AddChecksum(await context.Workers.RunAsync(() => partition.Log.Read(offset, 1, FetchIsolation.LogEnd, minOneMessage: true)));

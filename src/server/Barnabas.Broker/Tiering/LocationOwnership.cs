@@ -141,7 +141,11 @@ internal sealed class LocationOwnership(TieringContext context, string keyPrefix
         }
         if (_latest.State == ClaimState.Unknown && claim is { State: ClaimState.Waiting, UnknownPredecessor: { } predecessor })
             OwnershipLogMessages.UsedByAnother(context.Logger, name, predecessor.Origin);
-        return new(claim.State, isRead, failure, name, claim.Rival?.Origin ?? "") { Copy = claim.Copy, HasUnknownPredecessor = claim.UnknownPredecessor is not null };
+        return new(claim.State, isRead, failure, name, claim.Rival?.Origin ?? "")
+        {
+            Copy = claim.Copy,
+            HasUnknownPredecessor = claim.UnknownPredecessor is not null,
+        };
     }
 
     private void Publish(Outcome outcome)

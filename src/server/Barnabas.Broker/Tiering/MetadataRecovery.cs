@@ -25,7 +25,8 @@ internal sealed class MetadataRecovery(TopicIdPartition partition, TieringContex
         {
             needed.RemoveAll(ambiguous.Contains);
             found = needed;
-            var conflict = $"the store has two histories with the same leader epochs, in {string.Join(", ", ambiguous.Take(MaxLoggedSegments))}. Their "
+            var conflict =
+                $"the store has two histories with the same leader epochs, in {string.Join(", ", ambiguous.Take(MaxLoggedSegments))}. Their "
                 + "offsets are not served. Move the objects of the abandoned history out of the store";
             context.ReportFailure("choose the remote segments of", partition.TopicPartition, new InvalidDataException(conflict));
         }

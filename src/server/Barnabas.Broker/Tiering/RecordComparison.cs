@@ -62,5 +62,10 @@ internal sealed class RecordComparison(SegmentReader segments, StorageWorkers wo
             segments.Discard(segment);
             return null;
         }
+        catch (OperationCanceledException error)
+        {
+            // The broker cancels its downloads before it stops the replicas' loops.
+            throw new IOException("the broker is stopping", error);
+        }
     }
 }

@@ -106,7 +106,10 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
     public TieredTopicHistory History { get; }
 
     public Client.Admin.StoreStatus StoreStatus =>
-        new(Context.Ownership.Status, [.. OutdatedMetadata.FindTopics(Context, History, Replicas).Concat(_scan.Topics).Take(Client.Admin.StoreStatus.MaxTopics)]);
+        new(
+            Context.Ownership.Status,
+            [.. OutdatedMetadata.FindTopics(Context, History, Replicas).Concat(_scan.Topics).Take(Client.Admin.StoreStatus.MaxTopics)]
+        );
 
     /// <summary>The replicas that are tiered or still have remote segments.</summary>
     public List<TieredReplica> Replicas

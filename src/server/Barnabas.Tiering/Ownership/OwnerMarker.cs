@@ -59,7 +59,10 @@ internal sealed record OwnerMarker(Uuid Incarnation, long Generation, TimeSpan I
             return null;
         var others = seen.Split(',').Select(static id => Uuid.TryParse(id, out var other) ? other : Uuid.Zero).Where(static id => id != Uuid.Zero);
         var interval = TimeSpan.FromMilliseconds(Math.Min(intervalMs, MaxInterval.TotalMilliseconds));
-        return new(incarnation, generation, interval, isDisplaced, [.. others.Take(MaxSeen)], Printable(origin)) { Copy = values.TryGetValue("copy", out var copy) ? Printable(copy) : null };
+        return new(incarnation, generation, interval, isDisplaced, [.. others.Take(MaxSeen)], Printable(origin))
+        {
+            Copy = values.TryGetValue("copy", out var copy) ? Printable(copy) : null,
+        };
     }
 
     public string ToText() =>

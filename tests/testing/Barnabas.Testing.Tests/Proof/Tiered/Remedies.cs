@@ -28,6 +28,7 @@ internal sealed class Remedies(TieringTrial trial) : Actor(trial, "remedies")
             {
                 if (trial.Controller.Core is null)
                     continue;
+                await ResumeTieringAsync(admin);
                 await SkipLostOffsetsAsync(admin);
                 await EndOutagesAsync(admin);
             }
@@ -36,6 +37,14 @@ internal sealed class Remedies(TieringTrial trial) : Actor(trial, "remedies")
                 trial.World.LogEvent(Name, $"The request failed: {error.Message}");
             }
         }
+    }
+
+    private async Task ResumeTieringAsync(AdminClient admin)
+    {
+        if (!trial.Replicas.Any(at => at.Node.Node!.Replicas.Tiering!.History.IsSuspended(at.Replica.TopicId)))
+            return;
+        trial.World.LogEvent(Name, "enable the suspended tiering");
+        await TieringOperator.AlterTopicAsync(admin, TieringOperator.PickTiering(trial.Random));
     }
 
     private async Task SkipLostOffsetsAsync(AdminClient admin)

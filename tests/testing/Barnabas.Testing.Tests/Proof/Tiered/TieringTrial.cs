@@ -28,6 +28,7 @@ internal sealed class TieringTrial : Trial
     private readonly bool _isFlushed;
     private string? _unexpectedError;
     private bool _isTopicUnknown;
+    private bool _areSettingsRestored;
 
     internal TieringTrial(int seed)
         : base(new World(seed, eventsKept: 3000, interleavesJobs: seed % 4 == 0))
@@ -130,7 +131,7 @@ internal sealed class TieringTrial : Trial
         // Disabling may remove the records that have been uploaded by then.
         if (Controller.Core is null || _isTopicUnknown)
             return;
-        foreach (var start in IsTiered ? [] : LogStarts)
+        foreach (var start in IsTiered || _areSettingsRestored ? [] : LogStarts)
             start.Allow(start.UploadedOffset);
         Uploads.Observe(isStable: Cluster.Nodes.Count(TryObserve) == Cluster.Nodes.Count);
     }
@@ -170,6 +171,8 @@ internal sealed class TieringTrial : Trial
         }
         if (metadata is not null)
         {
+            // Settings that predate the enabling allow no deletion.
+            _areSettingsRestored = true;
             Accidents.RestoreMetadata(metadata);
             CheckRecovery(reader, writer);
             Await("writing after the restore", Finish, WriteWithNewProducerAsync);
