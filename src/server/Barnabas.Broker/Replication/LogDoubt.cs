@@ -17,7 +17,7 @@ internal enum LogDoubt
     /// <summary>The log was loaded from disk, and may be a backup of the whole node. It serves while it is compared with the store.</summary>
     Loaded,
 
-    /// <summary>The replica crashed, was elected uncleanly, or was added to an existing topic. It waits for the comparison, but only for a few seconds.</summary>
+    /// <summary>The replica crashed, was elected uncleanly, or was added to an existing topic. It waits a few seconds for the comparison.</summary>
     Unclean,
 
     /// <summary>The log is new or is known to be behind. It does not serve before the comparison has succeeded.</summary>

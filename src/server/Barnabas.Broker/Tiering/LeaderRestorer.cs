@@ -98,8 +98,7 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         {
             if (producer.CurrentTransactionStartOffset is var offset && (offset < 0 || offset >= uploadedEnd))
                 continue;
-            var marker = new EndTransactionMarker(false, Math.Max(0, producer.CoordinatorEpoch));
-            var batch = marker.BuildBatch(0, context.NowMs, -1, producer.ProducerId, producer.ProducerEpoch);
+            var batch = LostMarker.BuildBatch(context.NowMs, producer.ProducerId, producer.ProducerEpoch, Math.Max(0, producer.CoordinatorEpoch));
             await partition.AppendLostMarkerAsync(batch, leaderEpoch, context.Workers);
             RemoteEndLogMessages.TransactionAborted(context.Logger, producer.ProducerId, offset, partition.TopicPartition);
         }

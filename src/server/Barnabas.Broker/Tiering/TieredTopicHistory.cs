@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Tiering;
 
-/// <summary>Persists the <see cref="TieringHistory"/> of each tiered topic in every log directory. Updated on the loader's thread; reads are thread-safe.</summary>
+/// <summary>Persists the <see cref="TieringHistory"/> of each tiered topic in every log directory. Only reads are thread-safe.</summary>
 internal sealed class TieredTopicHistory(LogManager logs, IDisk disk, TieringDisablings disablings, ILogger logger)
 {
     private const string FileName = "barnabas-tiered-topics";

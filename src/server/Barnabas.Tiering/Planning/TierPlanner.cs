@@ -34,7 +34,7 @@ internal sealed class TierPlanner
     /// <summary>Whether the latest verification found a missing or corrupt object. Takes no lock.</summary>
     public bool IsDamaged(RemoteSegment segment) => _copies.IsDamaged(segment);
 
-    /// <summary>Whether a verification must also compare the segment with the local records, because this broker has neither uploaded nor verified it.</summary>
+    /// <summary>Whether a verification must compare the segment with the local records. This broker has then neither uploaded nor verified it.</summary>
     public bool NeedsComparison(RemoteSegment segment)
     {
         lock (_lock)

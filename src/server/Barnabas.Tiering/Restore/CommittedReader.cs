@@ -52,6 +52,9 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
 
     public long AbortedRecords { get; private set; }
 
+    /// <summary>The skipped records of transactions whose marker was lost, or null.</summary>
+    public (long FirstOffset, long Records)? LostOutcomes { get; private set; }
+
     /// <summary>The source offset of the first record. Like the last offset and timestamp, it is null until a record has been read.</summary>
     public long? FirstOffset { get; private set; }
 
@@ -117,11 +120,16 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
                 {
                     AbortedRecords += batch.RecordCount;
                 }
+                else if (outcome == TransactionOutcome.Lost)
+                {
+                    LostOutcomes = (LostOutcomes?.FirstOffset ?? batch.BaseOffset, (LostOutcomes?.Records ?? 0) + batch.RecordCount);
+                }
                 else if (!batch.IsControl)
                 {
                     foreach (var record in await DecodeAsync(segment, batch))
                     {
-                        yield return needsCheckpoint ? record with { Checkpoint = CheckpointAt(record.Offset) } : record;
+                        // A repeated run must count the same omissions.
+                        yield return needsCheckpoint && LostOutcomes is null ? record with { Checkpoint = CheckpointAt(record.Offset) } : record;
                         (FirstOffset, needsCheckpoint) = (FirstOffset ?? record.Offset, false);
                         (_position, Records, LastOffset, LastTimestamp) = (record.Offset + 1, Records + 1, record.Offset, record.Timestamp);
                     }

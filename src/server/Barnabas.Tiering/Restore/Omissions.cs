@@ -27,6 +27,9 @@ internal static class Omissions
     public static string BehindOpenTransaction(long records, long offset, long producerId) =>
         $"{records} committed record(s) follow offset {offset}, where producer {producerId} has a transaction whose outcome is not among the restored offsets";
 
+    public static string LostOutcomes(long records, long offset) =>
+        $"{records} record(s) starting at offset {offset} may have been committed, but the cluster aborted their transaction after the loss of its marker";
+
     /// <summary>Returns the error for omissions that the user has not accepted.</summary>
     public static RestoreException NotAccepted(IEnumerable<(PartitionPlan Plan, string Text)> omissions) =>
         new(

@@ -23,7 +23,7 @@ internal sealed class TopicRestore(RestoreSource source, IRestoreTarget target, 
     /// <summary>The configuration of the topic; for a new one, without the cluster's defaults.</summary>
     public IReadOnlyDictionary<string, string?> Configs { get; private set; } = settings.FinalConfigs;
 
-    /// <summary>The committed records that open transactions have kept out of the topic. They are known only after the others have been copied.</summary>
+    /// <summary>The records that open transactions and lost markers have kept out of the topic. They are known only after the others have been copied.</summary>
     public List<(PartitionPlan Plan, string Text)> OmittedAtEnd { get; } = [];
 
     /// <param name="plans">The plans of the stored partitions.</param>
@@ -69,6 +69,8 @@ internal sealed class TopicRestore(RestoreSource source, IRestoreTarget target, 
             await target.AlterAsync(settings.FinalChanges, cancellation);
         foreach (var reader in _readers)
         {
+            if (reader.LostOutcomes is var (firstOffset, skipped))
+                OmittedAtEnd.Add((reader.Plan, Omissions.LostOutcomes(skipped, firstOffset)));
             if (reader.OpenTransaction is var (offset, producerId) && await reader.CountOmittedAsync(cancellation) is > 0 and var records)
                 OmittedAtEnd.Add((reader.Plan, Omissions.BehindOpenTransaction(records, offset, producerId)));
         }

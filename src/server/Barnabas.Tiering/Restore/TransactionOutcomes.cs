@@ -7,6 +7,9 @@ internal enum TransactionOutcome
     Unknown,
     Committed,
     Aborted,
+
+    /// <summary>Aborted by a <see cref="LostMarker"/>, although it may have been committed.</summary>
+    Lost,
 }
 
 /// <summary>
@@ -58,8 +61,11 @@ internal sealed class TransactionOutcomes(int maxBatches)
     {
         foreach (ref readonly var record in batch.Records())
         {
-            if (ControlRecords.ReadType(record.KeyBytes.Span) is (ControlRecordType.Commit or ControlRecordType.Abort) and var type)
-                return type == ControlRecordType.Commit ? TransactionOutcome.Committed : TransactionOutcome.Aborted;
+            var type = ControlRecords.ReadType(record.KeyBytes.Span);
+            if (type == ControlRecordType.Commit)
+                return TransactionOutcome.Committed;
+            if (type == ControlRecordType.Abort)
+                return LostMarker.Matches(record.ValueBytes.Span) ? TransactionOutcome.Lost : TransactionOutcome.Aborted;
         }
         return TransactionOutcome.Unknown;
     }

@@ -17,7 +17,7 @@ namespace Barnabas.Tiering.Tests.Restore;
 
 /// <summary>
 /// A store with the uploads of one partition. A log is written as one word per offset: <c>.</c> is a plain record, <c>t7</c> a transactional record of
-/// producer 7, and <c>c7</c> and <c>a7</c> its commit and abort markers. A record's value is its offset and leader epoch, as in <c>3@1</c>.
+/// producer 7, and <c>c7</c>, <c>a7</c> and <c>l7</c> its commit, abort and lost markers. A record's value is its offset and epoch, as in <c>3@1</c>.
 /// </summary>
 internal sealed class StoredLog : IDisposable
 {
@@ -125,6 +125,8 @@ internal sealed class StoredLog : IDisposable
 
     private byte[] Build(string word, long offset, int epoch)
     {
+        if (word is ['l', var lost])
+            return LostMarker.BuildBatch(BaseTimestamp + offset, lost - '0', 0, 0, offset, epoch);
         if (word is ['c' or 'a', var producer])
             return new EndTransactionMarker(word[0] == 'c', 0).BuildBatch(offset, BaseTimestamp + offset, epoch, producer - '0', 0);
         using var builder = new RecordBatchBuilder(new() { BaseOffset = offset, PartitionLeaderEpoch = epoch });

@@ -77,7 +77,8 @@ public sealed class TopicRestoreTests : IDisposable
     [Theory]
     [InlineData(". t1 t1 t2 a2 t3", null)]
     [InlineData(". t1 t2 . t2 c2 t3 a3", "3 committed record(s) follow offset 1")]
-    public async Task Only_committed_records_behind_an_open_transaction_are_an_omission(string words, string? expected)
+    [InlineData(". t1 t1 l1 .", "2 record(s) starting at offset 1 may have been committed")]
+    public async Task Only_records_that_may_be_committed_are_an_omission_of_a_transaction_without_an_outcome(string words, string? expected)
     {
         await _log.UploadAsync(0, words);
 
