@@ -23,7 +23,7 @@ internal sealed class TopicRestore(RestoreSource source, IRestoreTarget target, 
     /// <summary>The configuration of the topic; for a new one, without the cluster's defaults.</summary>
     public IReadOnlyDictionary<string, string?> Configs { get; private set; } = settings.FinalConfigs;
 
-    /// <summary>The records that open transactions and lost markers have kept out of the topic. They are known only after the others have been copied.</summary>
+    /// <summary>The records that open transactions and lost markers have kept out of the topic. Known only after the others have been copied.</summary>
     public List<(PartitionPlan Plan, string Text)> OmittedAtEnd { get; } = [];
 
     /// <param name="plans">The plans of the stored partitions.</param>
