@@ -317,10 +317,10 @@ public sealed class ConnectorHarness : IAsyncDisposable
             text.Append("\n  ").Append(subject).Append(": ").Append(state.State.ToString().ToUpperInvariant()).Append(" on ").Append(state.WorkerId);
             if (state.Waiting is { } waiting)
                 text.Append(", waits for: ").Append(waiting.Reason);
-            if (state.Records is { } counts)
-                text.Append(", ").Append(counts);
             if (state.Trace is { } trace)
                 text.Append('\n').Append(trace);
+            if (state.Records is { } counts)
+                text.Append("\n    ").Append(counts);
         }
     }
 
