@@ -59,7 +59,8 @@ public sealed class TelemetryEndpointTests
                 "(org_apache_kafka|kafka|barnabas|process|dotnet)_[a-z_]+"
             )
             .Select(match => match.Value)
-            .Distinct()
+            // This series exists only during a loss, which AlertTests causes.
+            .Except(["barnabas_tiered_storage_last_lost_offset"])
             .ToList();
         Assert.InRange(asked.Count, 5, 70);
         Assert.All(asked, name => Assert.Contains($"\n# TYPE {name} ", "\n" + metrics, StringComparison.Ordinal));
