@@ -147,5 +147,6 @@ internal sealed class LeaderRestorer(TieringContext context, SegmentReader segme
         partition.Log.RecordsAppended == 0
         && continuation.LastEpoch <= history.Epochs[0].Epoch
         && context.Ownership.IsRestored
-        && await new DeletionMarker(context.Layout, partition.Id).ReadAsync(cancellation) >= continuation.Log.LogEndOffset;
+        && Math.Max(history.Epochs[0].StartOffset, await new DeletionMarker(context.Layout, partition.Id).ReadAsync(cancellation))
+            >= continuation.Log.LogEndOffset;
 }

@@ -157,15 +157,21 @@ public sealed class TieredOwnershipTests
         Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "remote-records-lost");
     }
 
-    [Fact]
-    public void A_backup_whose_records_have_all_expired_continues_after_the_retained_segments()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_backup_whose_records_have_all_expired_continues_after_the_retained_segments(bool wereUploaded)
     {
         var scenario = new TieredScenario(1);
         scenario.CreateOffloaded([1], 2);
         var backup = BackUp(scenario, Data);
+        scenario.Store.IsDown = !wereUploaded;
         scenario.Append(6);
-        scenario.AwaitLocalStart(7);
+        if (wereUploaded)
+            scenario.AwaitLocalStart(7);
         scenario.DeleteRecords(4);
+        scenario.Store.Heal();
+        scenario.AwaitLocalStart(7);
         scenario.Await(() => scenario.StoredOffsets is [4, 5, 6]);
 
         Restore(scenario, Data, backup);
