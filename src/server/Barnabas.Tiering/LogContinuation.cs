@@ -23,16 +23,28 @@ internal sealed record LogContinuation(LocalLogState Log, RemotePartition Remote
     /// <summary>The segments after which the log can continue, latest first. Empty if the log is not behind.</summary>
     public List<RemoteSegment> FindLaterSegments()
     {
-        var deleted = (Remote.LastDeleted.Epoch, Remote.LastDeleted.Offset);
         // The uploader of a copy that is recorded as unfinished may still delete it.
         return
         [
             .. Remote
                 .Readable(from: Log.LogStartOffset)
                 .Concat(Stored.Where(segment => !IsRecorded(segment) && segment.NextOffset > Log.LogStartOffset))
-                .Where(segment => EndOf(segment).CompareTo((LastEpoch, Log.LogEndOffset)) > 0 && EndOf(segment).CompareTo(deleted) > 0)
+                .Where(IsLater)
                 .OrderByDescending(EndOf),
         ];
+    }
+
+    /// <summary>
+    /// Returns a complete segment that is later than the log and all of <see cref="FindLaterSegments"/>, but is recorded as unfinished; or null. The metadata
+    /// may be a backup that lacks the end of its upload.
+    /// </summary>
+    public RemoteSegment? FindLaterUnfinished()
+    {
+        var usableEnd = FindLaterSegments().Select(EndOf).FirstOrDefault((-1, -1));
+        return Stored
+            .Where(segment => Remote.Find(segment.Id) is { State: RemoteSegmentState.CopyStarted })
+            .Where(segment => IsLater(segment) && EndOf(segment).CompareTo(usableEnd) > 0)
+            .MaxBy(EndOf);
     }
 
     public bool IsRecorded(RemoteSegment segment) => Remote.Find(segment.Id) is not null;
@@ -73,6 +85,9 @@ internal sealed record LogContinuation(LocalLogState Log, RemotePartition Remote
             .DefaultIfEmpty(start)
             .Min();
     }
+
+    private bool IsLater(RemoteSegment segment) =>
+        EndOf(segment).CompareTo((LastEpoch, Log.LogEndOffset)) > 0 && EndOf(segment).CompareTo((Remote.LastDeleted.Epoch, Remote.LastDeleted.Offset)) > 0;
 
     private static (int Epoch, long Offset) EndOf(RemoteSegment segment) => (segment.LastEpoch, segment.NextOffset);
 }

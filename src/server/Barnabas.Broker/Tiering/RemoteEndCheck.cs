@@ -114,6 +114,8 @@ internal sealed class RemoteEndCheck(
     private async Task ResolveAsync(int leaderEpoch, LogContinuation continuation, StoreSurvey? survey, CancellationToken cancellation)
     {
         var restart = await restorer.PlanAsync(partition, continuation, survey, cancellation);
+        if (continuation.FindLaterUnfinished() is { } unfinished)
+            RemoteEndLogMessages.NotContinued(context.Logger, unfinished, "its upload is not recorded as finished");
         if (restart is not null)
         {
             partition.RaiseDoubt(LogDoubt.Behind);

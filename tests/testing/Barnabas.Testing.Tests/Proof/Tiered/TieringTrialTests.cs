@@ -11,7 +11,7 @@ public sealed class TieringTrialTests
     public static TheoryData<int[]> Seeds() =>
         [
             .. TestSeeds
-                .Range(SeedCount, 205, 266, 337, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958, 81000764, 81001901)
+                .Range(SeedCount, 205, 266, 337, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958, 81000764, 81001466, 81001901)
                 .Chunk(2 * SeedCount),
         ];
 
