@@ -114,7 +114,7 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
                 dead_lettered = 2,
                 skipped = 1,
                 buffered = 0,
-                last_skip_reason = "Rejected " + Config["connection.password"],
+                last_skip_reason = "Rejected " + Config.GetValueOrDefault("connection.password"),
             },
             worker_id = "w:1",
             trace = IsBlocked ? null : Quote(Config) + "\nBad header MARKER-header, login MARKER-jaas, MARKER-query",
