@@ -47,8 +47,9 @@ public sealed class FlushedCommitTests
             offset =>
                 _world.RunClients(async environment =>
                 {
+                    // Without flushes, the coordinator can lose an epoch that __consumer_offsets has kept, which would fence the next producer with that ID.
                     await using var producer = new Producer<string?, string?>(
-                        new() { BootstrapServers = [Server], TransactionalId = "id" },
+                        new() { BootstrapServers = [Server], TransactionalId = $"id-{offset}" },
                         environment: environment
                     );
                     await producer.InitTransactionsAsync();
