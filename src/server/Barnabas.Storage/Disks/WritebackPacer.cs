@@ -5,8 +5,9 @@ namespace Barnabas.Storage.Disks;
 /// that needs a file system lock then waits behind that queue. Nothing here makes data durable. Thread-safe.
 /// </summary>
 /// <param name="directory">The full path of the directory.</param>
+/// <param name="time">Measures the rate of writes.</param>
 /// <param name="runInBackground">Queues work for the directory's writeback thread.</param>
-internal sealed class WritebackPacer(string directory, Action<Action> runInBackground)
+internal sealed class WritebackPacer(string directory, TimeProvider time, Action<Action> runInBackground)
 {
     /// <summary>The unit of writeback. A file's incomplete last block is left alone, because it is still being appended to.</summary>
     public const int BlockBytes = 256 * 1024;
@@ -14,10 +15,22 @@ internal sealed class WritebackPacer(string directory, Action<Action> runInBackg
     /// <summary>The complete blocks that may wait. The fewer files share them, the larger each write is.</summary>
     public const int MaxWaitingBytes = 4 * 1024 * 1024;
 
+    /// <summary>The rate above which a directory is under a bulk load, for which CPU time matters more than a few milliseconds of latency.</summary>
+    public const int BulkBytesPerSecond = 64 * 1024 * 1024;
+
+    /// <summary>The further blocks that may wait during a bulk load. Larger writes take less CPU time per byte.</summary>
+    public const int MaxBulkBytes = 44 * 1024 * 1024;
+
     private readonly string _prefix = Path.EndsInDirectorySeparator(directory) ? directory : directory + Path.DirectorySeparatorChar;
     private readonly Queue<DirtyRange> _waiting = [];
     private long _waitingBytes;
     private bool _isRunning;
+
+    // A leaky bucket: the bytes written in excess of BulkBytesPerSecond. It drains gradually, so the end of a bulk load causes no burst.
+    private double _bulkBytes;
+    private long _lastBlockTimestamp = time.GetTimestamp();
+
+    private bool IsOverLimit => _waitingBytes > MaxWaitingBytes + _bulkBytes;
 
     public bool Contains(string fullPath) => fullPath.StartsWith(_prefix, StringComparison.Ordinal);
 
@@ -45,13 +58,16 @@ internal sealed class WritebackPacer(string directory, Action<Action> runInBackg
     {
         lock (_waiting)
         {
+            var now = time.GetTimestamp();
+            var drained = time.GetElapsedTime(_lastBlockTimestamp, now).TotalSeconds * BulkBytesPerSecond;
+            (_bulkBytes, _lastBlockTimestamp) = (Math.Clamp(_bulkBytes + (end - start) - drained, 0, MaxBulkBytes), now);
             if (range.Length == 0)
                 _waiting.Enqueue(range);
             else
                 start = Math.Min(start, range.Start);
             _waitingBytes += end - start - range.Length;
             (range.Start, range.Length) = (start, end - start);
-            if (_isRunning || _waitingBytes <= MaxWaitingBytes)
+            if (_isRunning || !IsOverLimit)
                 return false;
             return _isRunning = true;
         }
@@ -67,7 +83,7 @@ internal sealed class WritebackPacer(string directory, Action<Action> runInBackg
     {
         lock (_waiting)
         {
-            _isRunning = _waitingBytes > MaxWaitingBytes;
+            _isRunning = IsOverLimit;
             if (!_isRunning)
                 return null;
             var range = _waiting.Dequeue();

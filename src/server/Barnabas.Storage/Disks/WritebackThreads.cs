@@ -16,7 +16,7 @@ internal sealed class WritebackThreads : IDisposable
             ? [.. directories.Select(Path.GetFullPath).Append("/").Distinct().OrderByDescending(path => path.Length)]
             : [];
         _workers = Array.ConvertAll(paths, _ => new StorageWorkers(time, logger, threads: 1));
-        Pacers = [.. paths.Zip(_workers, (path, worker) => new WritebackPacer(path, work => worker.Run(work)))];
+        Pacers = [.. paths.Zip(_workers, (path, worker) => new WritebackPacer(path, time, work => worker.Run(work)))];
     }
 
     public WritebackPacer[] Pacers { get; }
