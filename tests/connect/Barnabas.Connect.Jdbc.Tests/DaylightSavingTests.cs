@@ -68,6 +68,41 @@ public sealed class DaylightSavingTests(MySqlServer server)
         }
     }
 
+    // In the named zone, the server would send both rows as 02:30 and compare them as equal.
+    [Fact]
+    public async Task TIMESTAMP_rows_in_a_repeated_hour_keep_their_instants_and_order()
+    {
+        var database = await server.CreateDatabaseAsync(
+            $"""
+            {Berlin}; create table t (id int primary key, at timestamp not null);
+            insert into t values (2, from_unixtime({Transition - 1800})), (1, from_unixtime({Transition + 1800}))
+            """
+        );
+        string[] settings = ["mode=timestamp", "timestamp.column.name=at", "connection.sessionVariables=time_zone='Test/Berlin'"];
+        await using var source = await TestSource.StartAsync(database, settings);
+        var transition = DateTime.UnixEpoch.AddSeconds(Transition);
+        Assert.Equal([transition.AddMinutes(-30), transition.AddMinutes(30)], (await source.ReadAsync(2)).Select(row => (DateTime)row.Get("at")!));
+        await using var resumed = await TestSource.ResumeAsync(database, source.Records[0].SourceOffset, settings);
+        await resumed.PollAsync();
+        await resumed.PollAsync();
+        Assert.Equal("1", await resumed.ReadColumnAsync("id", 0));
+    }
+
+    [Fact]
+    public async Task The_documented_CONVERT_TZ_expression_gives_a_view_the_local_time_in_both_seasons()
+    {
+        var database = await server.CreateDatabaseAsync(
+            $"""
+            {Berlin}; create table events (ts timestamp not null);
+            insert into events values (from_unixtime({Transition - 9000})), (from_unixtime({Transition + 77400}));
+            create view t as
+            select date_format(CONVERT_TZ('1970-01-01' + INTERVAL UNIX_TIMESTAMP(ts) SECOND, '+00:00', 'Test/Berlin'), '%d %H:%i') as at from events
+            """
+        );
+        await using var source = await TestSource.StartAsync(database, "query.suffix=order by at", "connection.sessionVariables=time_zone='Test/Berlin'");
+        Assert.Equal("27 00:30,27 23:30", await source.ReadColumnAsync("at", 2));
+    }
+
     [Theory]
     [InlineData("Europe/Berlin", "2024-03-31 02:30", "2024-03-31 01:30")]
     [InlineData("Europe/Berlin", "2024-10-27 02:30", "2024-10-27 01:30")]

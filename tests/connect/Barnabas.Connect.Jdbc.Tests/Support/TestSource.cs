@@ -14,6 +14,9 @@ internal sealed class TestSource : IAsyncDisposable
 
     public List<SourceRecord> Records { get; } = [];
 
+    /// <summary>The warning in the task's status, or null.</summary>
+    public string? Warning { get; private set; }
+
     public static Task<TestSource> StartAsync(TestDatabase database, params string[] settings) => ResumeAsync(database, null, settings);
 
     public static async Task<TestSource> ResumeAsync(TestDatabase database, IReadOnlyDictionary<string, object?>? offset, params string[] settings)
@@ -26,6 +29,7 @@ internal sealed class TestSource : IAsyncDisposable
             Offsets = new OneOffset(offset),
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
+            Warns = warning => source.Warning = warning,
         };
         string[] defaults = ["connection.attempts=1", "mode=bulk", "topic.prefix=p", "poll.interval.ms=10", $"tables={database.Name}.t"];
         await source._task.StartAsync(context, database.Config([.. defaults, .. settings]), CancellationToken.None);

@@ -17,11 +17,15 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
     // The driver releases prepared statements only with their connection, and the server limits their total number.
     private const int MaxStatementsPerConnection = 100;
 
+    // The scale of a FLOAT that has no fixed number of decimal places. The text protocol sends all places of a FLOAT(M,D).
+    private const int UnspecifiedScale = 31;
+
     private DbConnection? _connection;
     private int _statements;
     private TimeSpan _sessionOffset;
     private TimeSpan _setback;
     private bool _isOffsetFresh;
+    private bool _isPrepared;
     private MySqlDbType[] _types = [];
 
     bool ISourceDialect.NeedsNewConnection => _statements >= MaxStatementsPerConnection;
@@ -57,8 +61,10 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
         _isOffsetFresh = false;
 
         // The text protocol rounds FLOAT to six digits; the binary protocol of prepared statements does not.
-        // But the driver prepares every user variable as a parameter.
-        if (!MySqlText.HasUserVariable(command.CommandText))
+        _isPrepared = true;
+        if (MySqlUserVariables.AppearIn(command.CommandText))
+            _isPrepared = await TryPrepareWithVariablesAsync(command, cancellationToken);
+        else
             await PrepareAsync(command, cancellationToken);
         return await command.ExecuteReaderAsync(cancellationToken);
     }
@@ -77,7 +83,7 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
             readers.Add(type.Read);
         }
 
-        return new RowReader(builder.Build(), readers);
+        return new RowReader(builder.Build(), readers) { Warning = _isPrepared ? null : DescribeRounding(columns) };
     }
 
     public string AddText(DbCommand command, string value) => MySqlText.AddParameter(command, value);
@@ -138,6 +144,12 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
 
     private static List<MySqlDbColumn> ColumnsOf(DbDataReader reader) => [.. ((MySqlDataReader)reader).GetColumnSchema().Cast<MySqlDbColumn>()];
 
+    private static string? DescribeRounding(List<MySqlDbColumn> columns) =>
+        columns.FindAll(column => column is { ProviderType: MySqlDbType.Float, NumericScale: not < UnspecifiedScale }) is [var first, ..] rounded
+            ? $"The FLOAT values of {string.Join(", ", rounded.Select(column => column.ColumnName))} are rounded to six significant digits, because the "
+                + $"query's user variables prevent a prepared statement. Remove the variables, or select CAST({first.ColumnName} AS DOUBLE)."
+            : null;
+
     private static string Format(DateTime time) => new(MySqlText.Format(time, stackalloc char[MySqlText.TimeBufferLength]));
 
     // The driver would bind the offset to a question mark, or report an error that looks like an outage.
@@ -155,6 +167,27 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
             (_connection, _statements) = (command.Connection, 0);
         command.CommandText = string.Create(CultureInfo.InvariantCulture, $"/* {++_statements} */ {command.CommandText}");
         return command.PrepareAsync(cancellationToken);
+    }
+
+    // Runs the leading SET statements first, because a prepared statement takes the types of its variables from their current values.
+    private async Task<bool> TryPrepareWithVariablesAsync(DbCommand command, CancellationToken cancellationToken)
+    {
+        if (MySqlUserVariables.Split(command.CommandText) is not var (assignments, select))
+            return false;
+        var original = command.CommandText[assignments.Length..];
+        await MySqlSession.ExecuteAsync(command.Connection!, assignments, cancellationToken);
+        command.CommandText = select;
+        try
+        {
+            await PrepareAsync(command, cancellationToken);
+            return true;
+        }
+        catch (MySqlException) when (command.Connection!.State == System.Data.ConnectionState.Open)
+        {
+            // The server may have reached max_prepared_stmt_count. The SELECT has not run, and reports its own error if it is invalid.
+            command.CommandText = original;
+            return false;
+        }
     }
 
     private string TimeIn(DateTime instant, string typeName) =>

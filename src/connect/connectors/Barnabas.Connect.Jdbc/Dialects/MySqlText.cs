@@ -1,13 +1,12 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 using MySqlConnector;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>Identifiers, literals and parameters in MySQL statements.</summary>
-internal static partial class MySqlText
+internal static class MySqlText
 {
     public const string DateFormat = "yyyy-MM-dd";
     public const string DateTimeFormat = "yyyy-MM-dd HH:mm:ss.ffffff";
@@ -59,10 +58,4 @@ internal static partial class MySqlText
             byte[] bytes => Encoding.UTF8.GetString(bytes),
             var value => value as string ?? "",
         };
-
-    /// <summary>Whether a statement has an <c>@name</c> that <see cref="AddParameter"/> did not add.</summary>
-    public static bool HasUserVariable(string statement) => UserVariable().IsMatch(SqlText.Mask(statement));
-
-    [GeneratedRegex("(?<!@)@(?!@|barnabas_)")]
-    private static partial Regex UserVariable();
 }

@@ -25,6 +25,9 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     /// <summary>If set, a special date is replaced so that its field keeps its type. Receives the column and the date's text.</summary>
     internal Action<string, object>? SpecialDateReplaced { get; set; }
 
+    /// <summary>Describes the columns whose values lose precision, and the remedy; null if there are none.</summary>
+    internal string? Warning { get; init; }
+
     /// <summary>Reads the current row.</summary>
     /// <exception cref="DataException">A value does not fit its column's schema.</exception>
     public Struct Read(DbDataReader reader)

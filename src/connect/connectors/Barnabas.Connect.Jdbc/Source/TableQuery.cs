@@ -33,6 +33,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     private DbTransaction? _transaction;
     private DbDataReader? _reader;
     private RowReader? _rows;
+    private string? _shownWarning;
     private bool _isAltered = true;
     private bool _areColumnsFresh;
 
@@ -99,6 +100,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         );
         if (!(config.Values.IsGiven("special.dates.as.text") ? config.Values.GetBoolean("special.dates.as.text") : !context.RegistersSchemas))
             _rows.SpecialDateReplaced = WarnOfSpecialDate;
+        ShowWarning(_rows.Warning);
         _isAltered =
             table is not null
             && !_rows.Schema.Fields.Select(field => field.Name).SequenceEqual(_columns.Where(column => column.IsReadable).Select(column => column.Name));
@@ -260,6 +262,16 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     {
         if (_warnings.Add(column))
             JdbcLogMessages.SpecialDateReplaced(context.Logger, column, Name, value);
+    }
+
+    private void ShowWarning(string? warning)
+    {
+        if (warning == _shownWarning)
+            return;
+        _shownWarning = warning;
+        context.Warns(warning);
+        if (warning is not null)
+            JdbcLogMessages.PrecisionLost(context.Logger, Name, warning);
     }
 
     private void StartAt(string time) => _position = _position with { Time = time };
