@@ -50,6 +50,9 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
     /// <summary>Whether paths are decoded and their slashes merged, as by a proxy.</summary>
     public bool DecodesSlashes { get; set; }
 
+    /// <summary>The status of every request for <c>/connectors%2F</c>, or null to route it like other requests.</summary>
+    public int? SlashProbeStatus { get; set; }
+
     public ConcurrentQueue<HttpRequest> Requests { get; } = [];
 
     public Uri Url => new($"http://console:MARKER-basic@localhost:{_server.EndPoints[0].Port}/");
@@ -91,6 +94,8 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
 
     private (int Status, object Body) Handle(HttpRequest request)
     {
+        if (SlashProbeStatus is { } failure && request.Path == "/connectors%2F")
+            return (failure, new { message = "Try again" });
         var sent = request.Body.IsEmpty || request.Path.EndsWith("offsets", StringComparison.Ordinal) ? null : JsonNode.Parse(request.Body.Span);
         var submitted = (sent?["config"] ?? sent)?.AsObject().ToDictionary(pair => pair.Key, pair => pair.Value?.ToString() ?? "");
         var path = (DecodesSlashes ? Uri.UnescapeDataString(request.Path) : request.Path).Split('/', StringSplitOptions.RemoveEmptyEntries);

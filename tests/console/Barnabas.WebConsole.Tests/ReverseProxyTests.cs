@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using System.Text;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -17,6 +18,22 @@ public sealed class ReverseProxyTests
         var admin = await console.SignInAsync("admin");
         foreach (var path in (string[])["/api/connect/connectors/%2F" + FakeConnect.Name, "/api/schemas/%2Forders-value"])
             Assert.Contains("decodes %2F", (await console.SendAsync(admin, "DELETE", path)).Text, StringComparison.Ordinal);
+        Assert.All(console.Connect.Requests, request => Assert.Equal("GET", request.Method));
+        Assert.All(console.Registry.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_name_with_a_slash_is_not_deleted_if_the_probe_of_the_proxy_fails_with_a_transient_error()
+    {
+        await using var console = await SecuredConsole.StartAsync();
+        (console.Connect.DecodesSlashes, console.Registry.DecodesSlashes) = (true, true);
+        var admin = await console.SignInAsync("admin");
+        foreach (var status in (int[])[502, 503, 429, 408])
+        {
+            (console.Connect.SlashProbeStatus, console.Registry.Status) = (status, (HttpStatusCode)status);
+            foreach (var path in (string[])["/api/connect/connectors/%2F" + FakeConnect.Name, "/api/schemas/%2Forders-value"])
+                Assert.Matches($"(returned|HTTP) {status}", (await console.SendAsync(admin, "DELETE", path)).Text);
+        }
         Assert.All(console.Connect.Requests, request => Assert.Equal("GET", request.Method));
         Assert.All(console.Registry.Requests, request => Assert.StartsWith("GET ", request, StringComparison.Ordinal));
     }

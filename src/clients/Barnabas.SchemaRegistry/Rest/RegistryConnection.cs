@@ -253,7 +253,7 @@ internal sealed class RegistryConnection : IDisposable
     }
 
     // A retry on the same or another URL may succeed.
-    private static bool IsTransient(HttpStatusCode status) =>
+    internal static bool IsTransient(HttpStatusCode status) =>
         status is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
 
     private static (string Text, int Code) DescribeError(HttpResponseMessage response, byte[] responseBody)

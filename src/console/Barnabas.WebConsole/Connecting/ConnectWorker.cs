@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Barnabas.SchemaRegistry.Rest;
 using Barnabas.Transport.Tls;
 using Barnabas.WebConsole.Contracts;
 using Microsoft.Extensions.Logging;
@@ -72,8 +73,8 @@ internal sealed partial class ConnectWorker : IDisposable
     {
         if (!path.All(IsSafeSegment))
             return new ConnectResponse(404, null);
-        if (path.Any(segment => segment.Contains('/', StringComparison.Ordinal)) && await DecodesSlashesAsync(stop))
-            return new ConnectResponse(404, new JsonObject { ["error_code"] = 404, ["message"] = SlashesDecoded });
+        if (path.Any(segment => segment.Contains('/', StringComparison.Ordinal)) && await CheckSlashesAsync(stop) is { } rejection)
+            return rejection;
         var target = string.Join('/', path.Select(Uri.EscapeDataString)) + (query.Length > 0 ? "?" + query : "");
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(_http.BaseAddress!, target));
         if (body is not null)
@@ -172,11 +173,15 @@ internal sealed partial class ConnectWorker : IDisposable
     private static partial void LogUnavailable(ILogger logger, LogLevel level, Uri? url, string cause);
 
     // A proxy that decodes %2F would turn a request for the connector /orders into one for orders. The probed path exists only if it is decoded.
-    private async Task<bool> DecodesSlashesAsync(CancellationToken stop)
+    // The result is not cached, because a proxy can be reconfigured. Returns null if the request may be sent, and otherwise its error response.
+    private async Task<ConnectResponse?> CheckSlashesAsync(CancellationToken stop)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_http.BaseAddress!, "connectors%2F"));
         using var response = await SendRequestAsync(request, stop);
-        return response.IsSuccessStatusCode;
+        if (response.IsSuccessStatusCode)
+            return new ConnectResponse(404, new JsonObject { ["error_code"] = 404, ["message"] = SlashesDecoded });
+        // As in the probe of the schema registry, a transient error does not show how the path was read.
+        return RegistryConnection.IsTransient(response.StatusCode) ? new ConnectResponse((int)response.StatusCode, null) : null;
     }
 
     private async Task<HttpResponseMessage> SendRequestAsync(HttpRequestMessage request, CancellationToken stop)
