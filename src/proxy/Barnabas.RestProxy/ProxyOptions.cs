@@ -69,6 +69,10 @@ internal sealed record ProxyOptions(
         return options;
     }
 
+    /// <summary>Whether the TLS settings with a prefix include a client certificate.</summary>
+    public static bool HasKeyStore(IReadOnlyDictionary<string, string> properties, string prefix) =>
+        properties.ContainsKey(prefix + "ssl.keystore.location") || properties.ContainsKey(prefix + "ssl.keystore.key");
+
     // An allowed origin may write, so a dot must not match any character.
     private static CorsPolicy? ReadOrigins(RegistrySettings settings) =>
         CorsPolicy.Of(

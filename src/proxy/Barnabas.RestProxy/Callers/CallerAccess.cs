@@ -53,9 +53,7 @@ internal sealed class CallerAccess(Authenticator? users, KafkaClients? shared, L
 
     private static bool HasCredentials(IReadOnlyDictionary<string, string> client) =>
         client.GetValueOrDefault("security.protocol", "").Trim().ToUpperInvariant() is var protocol
-        && (protocol.StartsWith("SASL_", StringComparison.Ordinal) || (protocol == "SSL" && client.Keys.Any(IsKeyStore)));
-
-    private static bool IsKeyStore(string key) => key is "ssl.keystore.location" or "ssl.keystore.key";
+        && (protocol.StartsWith("SASL_", StringComparison.Ordinal) || (protocol == "SSL" && ProxyOptions.HasKeyStore(client, "")));
 
     // Reports invalid properties at startup instead of to the first caller. The client does not connect.
     private static async Task CheckPropertiesAsync(IReadOnlyDictionary<string, string> client, ClientEnvironment environment)

@@ -30,7 +30,7 @@ internal sealed record SchemaOptions(
                 registry,
                 registry is { Credentials: not null } or { TokenEndpoint: not null }
                     || registry.Url.Contains('@', StringComparison.Ordinal)
-                    || properties.Keys.Any(key => key is "schema.registry.ssl.keystore.location" or "schema.registry.ssl.keystore.key"),
+                    || ProxyOptions.HasKeyStore(properties, "schema.registry."),
                 settings.Flag("auto.register.schemas", true),
                 ReadStrategy(settings, "key.subject.name.strategy"),
                 ReadStrategy(settings, "value.subject.name.strategy")

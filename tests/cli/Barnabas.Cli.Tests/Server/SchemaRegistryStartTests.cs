@@ -1,5 +1,6 @@
 using System.Net;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Cli.Verbs.Server;
 using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Client;
 using Barnabas.Configuration;
@@ -51,7 +52,7 @@ public sealed class SchemaRegistryStartTests
             var setup = SchemaRegistryVariables.Read(
                 Host(Servers, "SCHEMA_REGISTRY_AUTHENTICATION_REALM=Props", $"SCHEMA_REGISTRY_OPTS=-Djava.security.auth.login.config={file}")
             );
-            RegistryRunner.AddLogins(setup.Properties, setup.Jvm);
+            ServiceProcess.AddLogins(setup.Properties, setup.Jvm, "kafkastore.");
 
             Assert.Contains("/users", setup.Properties["barnabas.rest.jaas.config"]);
             Assert.Contains("registry", setup.Properties["kafkastore.sasl.jaas.config"]);
@@ -72,10 +73,10 @@ public sealed class SchemaRegistryStartTests
         const string Variable = "${file:/secrets:password}";
         var setup = SchemaRegistryVariables.Read(Host(Servers));
         setup.Properties[secret] = Variable;
-        Assert.StartsWith(secret, Assert.Throws<ConfigException>(() => RegistryRunner.AddLogins(setup.Properties, setup.Jvm)).Message);
+        Assert.StartsWith(secret, Assert.Throws<ConfigException>(() => ServiceProcess.AddLogins(setup.Properties, setup.Jvm, "kafkastore.")).Message);
 
         setup.Properties[key] = value;
-        RegistryRunner.AddLogins(setup.Properties, setup.Jvm);
+        ServiceProcess.AddLogins(setup.Properties, setup.Jvm, "kafkastore.");
 
         Assert.Equal(Variable, setup.Properties[secret]);
     }

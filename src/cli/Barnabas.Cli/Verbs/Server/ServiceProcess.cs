@@ -1,8 +1,11 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Client;
 using Barnabas.Configuration;
+using Barnabas.Configuration.Security;
+using Barnabas.Connect.Rest;
 using Barnabas.Registry;
 using Barnabas.Server;
+using Barnabas.Server.Jvm;
 using Barnabas.Server.Logging;
 using Barnabas.Server.Memory;
 
@@ -12,12 +15,20 @@ namespace Barnabas.Cli.Verbs.Server;
 /// <param name="Name">The service's name in messages.</param>
 /// <param name="FileStem">The start of the names of its log file and its logging configuration.</param>
 /// <param name="VariablePrefix">The prefix of the variables that set log levels.</param>
+/// <param name="ClientPrefix">The prefix of the properties of its Kafka clients.</param>
 /// <param name="Category">The logger for warnings about the configuration.</param>
-internal sealed record ServiceProcess(string Name, string FileStem, string VariablePrefix, string Category)
+internal sealed record ServiceProcess(string Name, string FileStem, string VariablePrefix, string ClientPrefix, string Category)
 {
     private const long TrimThresholdBytes = 16 * 1024 * 1024;
 
-    public async Task<int> RunAsync(VerbContext context, string source, string? warning, Func<ClientEnvironment, Task> serve)
+    /// <summary>Adds the logins to <paramref name="properties"/>, and then calls <paramref name="serve"/>.</summary>
+    public async Task<int> RunAsync(
+        VerbContext context,
+        Dictionary<string, string> properties,
+        string source,
+        string? warning,
+        Func<ClientEnvironment, Task> serve
+    )
     {
         ProcessThreading.DisableInlineCompletions();
 
@@ -39,6 +50,10 @@ internal sealed record ServiceProcess(string Name, string FileStem, string Varia
             ServerLogMessages.ConfigurationWarning(logger, warning);
         try
         {
+            AddLogins(properties, JvmOptions.Current, ClientPrefix);
+
+            // The exemptions have been applied, and the server would report their key as unknown.
+            properties.Remove(PasswordPlaceholders.UncheckedKeys);
             await serve(ClientEnvironment.ForProgram(loggers));
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
@@ -53,5 +68,25 @@ internal sealed record ServiceProcess(string Name, string FileStem, string Varia
             };
         }
         return 0;
+    }
+
+    /// <summary>Adds the JAAS file's entries for the REST API and for the Kafka clients, unless the properties define them.</summary>
+    /// <exception cref="ConfigException">The file is malformed, or a password is a placeholder.</exception>
+    internal static void AddLogins(Dictionary<string, string> properties, JvmOptions jvm, string clientPrefix)
+    {
+        PasswordPlaceholders.Check(properties, properties);
+        var realm = properties.ContainsKey(BasicAuthentication.ExtensionsKey)
+            ? BasicAuthentication.LoginContext
+            : properties.GetValueOrDefault(Barnabas.Registry.Rest.RestOptions.RealmKey)?.Trim();
+        if (realm is not null && LoginFile.Read(jvm)?.GetValueOrDefault(realm) is { Count: > 0 } entries)
+            properties.TryAdd(BasicAuthentication.LoginKey, string.Join(' ', entries.Select(LoginModules.ToText)));
+
+        var client = properties
+            .Where(pair => pair.Key.StartsWith(clientPrefix, StringComparison.Ordinal))
+            .ToDictionary(pair => pair.Key[clientPrefix.Length..], pair => pair.Value);
+        if (client.GetValueOrDefault("bootstrap.servers", "").Split("://") is [var protocol, _, ..])
+            client.TryAdd("security.protocol", protocol);
+        if (LoginFile.FindClientLogin(client, jvm) is { } login)
+            properties[clientPrefix + LoginFile.JaasKey] = login;
     }
 }

@@ -1,11 +1,8 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
-using Barnabas.Cli.Verbs.Server.Registry;
-using Barnabas.Configuration.Security;
 using Barnabas.RestProxy;
 using Barnabas.Server;
 using Barnabas.Server.Container;
-using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Verbs.Server.Proxy;
 
@@ -14,12 +11,11 @@ internal sealed class RestProxyStartVerb : Verb
 {
     public static Task<int> RunAsync(VerbContext context, Dictionary<string, string> properties, string source, string? warning)
     {
-        return new ServiceProcess("REST Proxy", "kafka-rest", RestProxyVariables.Prefix, ProxyServer.Category).RunAsync(context, source, warning, ServeAsync);
+        var process = new ServiceProcess("REST Proxy", "kafka-rest", RestProxyVariables.Prefix, "client.", ProxyServer.Category);
+        return process.RunAsync(context, properties, source, warning, ServeAsync);
 
         async Task ServeAsync(Barnabas.Client.ClientEnvironment environment)
         {
-            RegistryRunner.AddLogins(properties, JvmOptions.Current, "client.");
-            properties.Remove(PasswordPlaceholders.UncheckedKeys);
             await using var server = await ProxyServer.StartAsync(properties, environment, environment.Transport);
             await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop);
         }
