@@ -76,12 +76,12 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
 
     private List<BulkRequest> TakeRequests(Queue<PendingDocument> queue)
     {
-        var (maxCount, maxBytes) = (config.Values.GetInt("batch.size"), Math.Min(_configuredBytes, _learnedBytes));
+        var maxBytes = Math.Min(_configuredBytes, _learnedBytes);
         List<BulkRequest> requests = [];
-        while (queue.Count > 0 && requests.Count < config.Values.GetInt("max.in.flight.requests"))
+        while (queue.Count > 0 && requests.Count < config.MaxInFlightRequests)
         {
             requests.Add(new());
-            while (queue.TryPeek(out var document) && requests[^1].TryAdd(document, maxCount, maxBytes))
+            while (queue.TryPeek(out var document) && requests[^1].TryAdd(document, config.BatchSize, maxBytes))
                 queue.Dequeue();
         }
 

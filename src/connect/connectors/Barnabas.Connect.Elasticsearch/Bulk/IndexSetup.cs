@@ -62,7 +62,7 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
         // A data stream's mapping comes from its template, and additions would end at the next rollover.
         if (change.Schema is { } schema && !config.Indexes.AreDataStreams && (existing.Count == 0 || !_rejected.Contains((change.Index, schema))))
         {
-            var wanted = Mappings.Of(schema, new(config.Values.GetBoolean("compact.map.entries"), HasMapping: true));
+            var wanted = Mappings.Of(schema, new(config.CompactsMaps, HasMapping: true));
             try
             {
                 if (Mappings.KeepMissing(wanted, existing))

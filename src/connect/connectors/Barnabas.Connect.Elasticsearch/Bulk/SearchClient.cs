@@ -79,7 +79,7 @@ internal sealed class SearchClient : IDisposable
     {
         var server = _server;
         var root = _config.Urls[server].GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
-        var timeout = _config.Values.GetMilliseconds("read.timeout.ms");
+        var timeout = _config.ReadTimeout;
         using var limit = new CancellationTokenSource(timeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         using var request = new HttpRequestMessage(method, $"{root}/{path}") { Content = body.IsEmpty ? null : ContentOf(body) };
@@ -156,7 +156,7 @@ internal sealed class SearchClient : IDisposable
     // The bulk API accepts application/json too.
     private ReadOnlyMemoryContent ContentOf(ReadOnlyMemory<byte> body)
     {
-        if (!_config.Values.GetBoolean("connection.compression"))
+        if (!_config.Compresses)
             return new(body) { Headers = { ContentType = new("application/json") } };
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))

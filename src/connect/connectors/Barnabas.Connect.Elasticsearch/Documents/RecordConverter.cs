@@ -115,7 +115,7 @@ internal sealed class RecordConverter : IDisposable
             : _config.VersionHeader is not null ? WriteMode.HeaderVersion
             : _config.OnConflict == Behavior.Overwrite ? WriteMode.RisingVersion
             : WriteMode.OffsetVersion;
-        var json = new DocumentJson(_config.Values.GetBoolean("compact.map.entries"), _config.UsesSchemaOf(topic));
+        var json = new DocumentJson(_config.CompactsMaps, _config.UsesSchemaOf(topic));
         return _last = new Target(topic, _config.Indexes.Of(topic), ids, mode, json);
     }
 
@@ -171,7 +171,7 @@ internal sealed class RecordConverter : IDisposable
 
         if (isInStream)
         {
-            var names = _config.Values.GetList("data.stream.timestamp.field").Append(TimestampField);
+            var names = _config.TimestampFields.Append(TimestampField);
             var time = names.Select(name => ChangeEvents.Find(value, name)).FirstOrDefault(found => found is not null) ?? record.Timestamp;
             _writer.WritePropertyName(TimestampField);
             target.Json.Write(_writer, time ?? throw new DataException("a data stream needs a timestamp"), null);
