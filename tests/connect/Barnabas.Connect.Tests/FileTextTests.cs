@@ -4,6 +4,7 @@ using Barnabas.Connect.File;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Tests.Support;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Connect.Tests;
@@ -125,9 +126,48 @@ public sealed class FileTextTests
         await task.StopAsync();
     }
 
+    [Theory]
+    [InlineData("", "two\nthree\n", 0)]
+    [InlineData("one\n", "one\ntwo\nthree\n", 0)]
+    [InlineData("one\ntw", "one\ntw\ntwo\nthree\n", 1)]
+    public async Task A_restarted_sink_terminates_a_partial_line_and_removes_nothing(string existing, string expected, int warnings)
+    {
+        await using var folder = new FileSource();
+        folder.Write("app.log", existing);
+        var task = await SinkAsync(folder.Log, folder);
+        await task.PutAsync([Record(1, "two")], TestContext.Current.CancellationToken);
+        await task.PutAsync([Record(2, "three")], TestContext.Current.CancellationToken);
+        await task.StopAsync();
+        Assert.Equal(expected, System.IO.File.ReadAllText(folder.Log));
+        Assert.Equal(warnings, folder.Warnings.Count);
+    }
+
+    [Fact]
+    public async Task A_sink_does_not_terminate_a_line_that_another_writer_completes()
+    {
+        await using var folder = new FileSource();
+        folder.Write("app.log", "on");
+        var task = await SinkAsync(folder.Log, folder, new DelayHook(() => folder.Append("app.log", "e\n")));
+        await task.PutAsync([Record(0, "two")], TestContext.Current.CancellationToken);
+        await task.StopAsync();
+        Assert.Equal("one\ntwo\n", System.IO.File.ReadAllText(folder.Log));
+        Assert.Empty(folder.Warnings);
+    }
+
+    [Fact]
+    public async Task An_interrupted_line_can_be_continued_only_until_another_writer_appends()
+    {
+        await using var folder = new FileSource();
+        using var file = new AppendedFile(folder.Log);
+        file.Write("one\ntw"u8);
+        Assert.True(file.EndsWithLastWrite);
+        folder.Append("app.log", "\n");
+        Assert.False(file.EndsWithLastWrite);
+    }
+
     private static FileStream OpenPipe(string path) => new(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
 
-    private static async Task<FileStreamSinkTask> SinkAsync(string file)
+    private static async Task<FileStreamSinkTask> SinkAsync(string file, ILogger? logger = null, TimeProvider? time = null)
     {
         var task = new FileStreamSinkTask();
         var context = new SinkTaskContext
@@ -135,8 +175,8 @@ public sealed class FileTextTests
             ConnectorName = "c",
             TaskNumber = 0,
             Errants = null,
-            Time = TimeProvider.System,
-            Logger = NullLogger.Instance,
+            Time = time ?? TimeProvider.System,
+            Logger = logger ?? NullLogger.Instance,
         };
         await task.StartAsync(context, new Dictionary<string, string> { ["file"] = file }, TestContext.Current.CancellationToken);
         return task;
@@ -153,4 +193,13 @@ public sealed class FileTextTests
             Value = text,
             TimestampType = default,
         };
+
+    private sealed class DelayHook(Action duringDelay) : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            duringDelay();
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
 }

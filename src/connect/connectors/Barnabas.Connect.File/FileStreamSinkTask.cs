@@ -16,6 +16,9 @@ public sealed partial class FileStreamSinkTask : SinkTask
     private const int WriteBytes = 64 * 1024;
     private const int MaxRetainedBytes = 4 * 1024 * 1024;
 
+    // A file's length can also be in the middle of a line while another task's write is in progress.
+    private static readonly TimeSpan PartialLineDelay = TimeSpan.FromMilliseconds(250);
+
     private SinkTaskContext? _context;
     private string? _name;
     private AppendedFile? _file;
@@ -25,6 +28,9 @@ public sealed partial class FileStreamSinkTask : SinkTask
     // After a failed write: the rest of the encoded lines, and the last record in them.
     private ReadOnlyMemory<byte> _unwritten;
     private SinkRecord? _lastEncoded;
+
+    // True until a write succeeds, after the file was opened or a write has failed.
+    private bool _mayEndWithPartialLine = true;
 
     /// <inheritdoc/>
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
@@ -49,20 +55,19 @@ public sealed partial class FileStreamSinkTask : SinkTask
     }
 
     /// <inheritdoc/>
-    public override Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    public override async Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         _context!.ReportDelivered();
-        WriteLines();
+        await WriteLinesAsync();
         for (var next = FirstUnencoded(records); next < records.Count; )
         {
             while (next < records.Count && _lines.WrittenCount < WriteBytes)
                 Encode(records[next++]);
             (_unwritten, _lastEncoded) = (_lines.WrittenMemory, records[next - 1]);
-            WriteLines();
+            await WriteLinesAsync();
         }
 
         _lastEncoded = null;
-        return Task.CompletedTask;
     }
 
     /// <inheritdoc/>
@@ -107,29 +112,53 @@ public sealed partial class FileStreamSinkTask : SinkTask
         rotated.Flush();
         _file = new AppendedFile(_name!);
         rotated.Dispose();
-
-        // A full disk may have interrupted a line.
-        var lines = _lines.WrittenMemory;
-        _unwritten = lines[(lines.Span[..^_unwritten.Length].LastIndexOf((byte)'\n') + 1)..];
+        (_unwritten, _mayEndWithPartialLine) = (UnwrittenFromLineStart(), true);
     }
 
-    private void WriteLines()
+    // A full disk may have interrupted a line.
+    private ReadOnlyMemory<byte> UnwrittenFromLineStart()
+    {
+        var lines = _lines.WrittenMemory;
+        return lines[(lines.Span[..^_unwritten.Length].LastIndexOf((byte)'\n') + 1)..];
+    }
+
+    // A partial line is terminated instead of removed, because another task or program may have written it.
+    private async ValueTask ContinueOrEndPartialLineAsync(AppendedFile file)
+    {
+        var wholeLines = UnwrittenFromLineStart();
+        if (wholeLines.Length > _unwritten.Length && file.EndsWithLastWrite)
+            return;
+        _unwritten = wholeLines;
+        if (file.FindEndOfPartialLine() is not { } end)
+            return;
+        await Task.Delay(PartialLineDelay, _context!.Time, CancellationToken.None);
+        if (file.FindEndOfPartialLine() != end)
+            return;
+        file.Write("\n"u8);
+        FileLogMessages.PartialLineEnded(_context.Logger, _name!, end);
+    }
+
+    private async ValueTask WriteLinesAsync()
     {
         if (_console is not null)
         {
             _console.Write(_unwritten.Span);
         }
-        else
+        else if (!_unwritten.IsEmpty)
         {
             try
             {
-                if (!_unwritten.IsEmpty && _file!.IsUnlinked)
+                if (_file!.IsUnlinked)
                     Reopen(_file);
+                if (_mayEndWithPartialLine)
+                    await ContinueOrEndPartialLineAsync(_file);
                 while (!_unwritten.IsEmpty)
-                    _unwritten = _unwritten[_file!.Write(_unwritten.Span)..];
+                    _unwritten = _unwritten[_file.Write(_unwritten.Span)..];
+                _mayEndWithPartialLine = false;
             }
             catch (IOException error)
             {
+                _mayEndWithPartialLine = true;
                 throw new RetriableException($"{_name} cannot be written to: {error.Message}", error);
             }
         }
