@@ -13,7 +13,7 @@ namespace Barnabas.Connect.Tests;
 /// <summary>Persistent sessions across reconfigurations, and the sink's handling of failures that name no cause.</summary>
 public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
 {
-    private readonly Dictionary<object, IReadOnlyDictionary<string, object?>?> _offsets = [];
+    private readonly Dictionary<KeyValuePair<string, object?>, IReadOnlyDictionary<string, object?>?> _offsets = [];
     private readonly List<long> _reported = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -94,6 +94,31 @@ public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
     }
 
     [Theory]
+    [InlineData("5")]
+    [InlineData("3.1.1")]
+    public async Task A_filter_that_is_removed_after_an_offset_reset_is_unsubscribed_and_queued_messages_are_kept(string version)
+    {
+        await using var server = await MqttServer.StartAsync();
+        await RunAsync(server, version, "a,b/+", 1, "a");
+        Assert.True(_offsets.Remove(new("session", "c-0")));
+        await server.PublishAsync("a", "queued", 1);
+        Assert.Equal(["queued"], await RunAsync(server, version, "a", 1, "a"));
+        await server.PublishAsync("b/1", "removed", 1);
+        Assert.Empty(await RunAsync(server, version, "a", 1, "a"));
+    }
+
+    [Fact]
+    public async Task A_removed_filter_is_unsubscribed_with_the_offsets_of_an_earlier_release()
+    {
+        await using var server = await MqttServer.StartAsync();
+        await RunAsync(server, "5", "a,b", 1, "a");
+        Assert.True(_offsets.Remove(new(SourceConnector.StateField, "c-0")));
+        await RunAsync(server, "5", "a", 1, "a");
+        await server.PublishAsync("b", "removed", 1);
+        Assert.Empty(await RunAsync(server, "5", "a", 1, "a"));
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public async Task A_record_that_makes_the_server_disconnect_is_skipped_if_other_records_are_acknowledged(int invalid)
@@ -149,7 +174,7 @@ public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
     Task<IReadOnlyList<IReadOnlyDictionary<string, object?>?>> IOffsetReader.ReadAsync(
         IReadOnlyList<IReadOnlyDictionary<string, object?>> partitions,
         CancellationToken cancellationToken
-    ) => Task.FromResult<IReadOnlyList<IReadOnlyDictionary<string, object?>?>>([.. partitions.Select(key => _offsets.GetValueOrDefault(key["session"]!))]);
+    ) => Task.FromResult<IReadOnlyList<IReadOnlyDictionary<string, object?>?>>([.. partitions.Select(key => _offsets.GetValueOrDefault(key.Single()))]);
 
     Task IErrantRecordReporter.ReportAsync(SinkRecord record, Exception error)
     {
@@ -238,7 +263,7 @@ public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
                     if (record.Value is byte[] payload)
                         values.Add(System.Text.Encoding.UTF8.GetString(payload));
                     else
-                        _offsets[record.SourcePartition!["session"]!] = record.SourceOffset;
+                        _offsets[record.SourcePartition!.Single()] = record.SourceOffset;
                     await task.CommitRecordAsync(record, null);
                 }
 

@@ -83,6 +83,30 @@ public sealed class MqttTests
     }
 
     [Fact]
+    public async Task The_subscriptions_of_a_session_are_not_listed_and_survive_an_offset_reset()
+    {
+        await using var server = await MqttServer.StartAsync();
+        await using var worker = await StartWorkerWithLogAsync();
+        await worker.CreateAsync("source", Source(server, ("mqtt.topics", "kept,removed")));
+        await TestWorker.AwaitAsync("the filters are committed", async () => (await OffsetsAsync()).Count > 0);
+        await worker.SendAsync(HttpMethod.Put, "/connectors/source/stop");
+        await worker.AwaitStateAsync("source", "STOPPED");
+        Assert.Equal("source-0", (string?)Assert.Single(await OffsetsAsync())!["partition"]!["session"]);
+        Assert.Equal(HttpStatusCode.OK, (await worker.SendAsync(HttpMethod.Delete, "/connectors/source/offsets")).Status);
+        Assert.Empty(await OffsetsAsync());
+
+        await server.PublishAsync("kept", "queued", 1);
+        Assert.Equal(HttpStatusCode.OK, (await worker.SendAsync(HttpMethod.Patch, "/connectors/source/config", """{"mqtt.topics":"kept"}""")).Status);
+        await worker.SendAsync(HttpMethod.Put, "/connectors/source/resume");
+        await worker.ReadAsync("mqtt", 1);
+        await server.PublishAsync("removed", "unwanted", 1);
+        await server.PublishAsync("kept", "later", 1);
+        Assert.Equal(["queued", "later"], await worker.ReadAsync("mqtt", 2));
+
+        async Task<System.Text.Json.Nodes.JsonArray> OffsetsAsync() => (await worker.GetAsync("/connectors/source/offsets")).Body!["offsets"]!.AsArray();
+    }
+
+    [Fact]
     public async Task A_message_is_not_acknowledged_until_its_record_is_stored_in_Kafka()
     {
         await using var server = await MqttServer.StartAsync();

@@ -51,6 +51,13 @@ public sealed record ExclusiveResource(string Key, string Name);
 public abstract class SourceConnector : Connector
 {
     /// <summary>
+    /// Marks a source partition whose offset describes state in the external system, such as a subscription, instead of a position. The REST API neither lists
+    /// nor resets the offset of a partition that has this field.
+    /// </summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public const string StateField = "barnabas.state";
+
+    /// <summary>
     /// Called before a user alters or resets offsets. Returns true if the connector validated them, and false if it does not implement this hook.
     /// </summary>
     /// <exception cref="Errors.ConnectException">An offset is invalid for this connector; nothing is changed.</exception>

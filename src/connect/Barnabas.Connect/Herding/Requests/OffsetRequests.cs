@@ -68,10 +68,9 @@ internal sealed class OffsetRequests(
         var keys = new OffsetKeys();
         return
         [
-            .. (await store.GetAllAsync(cancellationToken)).Select(entry => new OffsetEntry(
-                store.Display(keys.Parse(entry.Key)!.Value.Partition),
-                store.DisplayOffset(keys.Offset(entry.Value))
-            )),
+            .. (await store.GetAllAsync(cancellationToken))
+                .Select(entry => new OffsetEntry(store.Display(keys.Parse(entry.Key)!.Value.Partition), store.DisplayOffset(keys.Offset(entry.Value))))
+                .Where(entry => !entry.Key.ContainsKey(SourceConnector.StateField)),
         ];
     }
 

@@ -18,6 +18,7 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
     private OrderedAckQueue _ackQueue = new(logger);
     private Task _running = Task.CompletedTask;
     private IReadOnlyList<string> _subscribed = session.StoredFilters;
+    private IReadOnlyList<string> _removed = session.RemovedFilters;
 
     // Filters such as $share/group/a do not match topics literally.
     private bool _checksTopics = !isClean && !session.Filters.Any(filter => filter.StartsWith('$'));
@@ -107,9 +108,9 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
                 replays.Expect(session.Filters.Except(_subscribed));
             if (session.Filters.Count > 0)
                 await SubscribeAsync(connection, cancellationToken);
-            foreach (var filter in _subscribed.Except(session.Filters))
+            foreach (var filter in _subscribed.Except(session.Filters).Union(_removed))
                 await UnsubscribeAsync(connection, filter, cancellationToken);
-            _subscribed = session.Filters;
+            (_subscribed, _removed) = (session.Filters, []);
         }
         catch
         {

@@ -15,6 +15,12 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
     private const string FiltersField = "filters";
     private const int LookupPageSize = 64;
 
+    /// <summary>The filters that the session has subscribed to. They survive an offset reset, and are used only to unsubscribe.</summary>
+    public IReadOnlyList<string> Subscriptions { get; init; } = [];
+
+    /// <summary>The <see cref="Subscriptions"/> that the connector no longer has. A filter that moved to another session stays, to avoid a gap.</summary>
+    public IReadOnlyList<string> RemovedFilters { get; init; } = [];
+
     /// <summary>
     /// Returns the persistent sessions that a task must open. Each task opens its own session. The stored sessions of tasks that no longer exist are divided
     /// among the current tasks.
@@ -36,7 +42,7 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
         foreach (var (index, filter) in filters.Index())
             owners.TryAdd(filter, index % taskCount);
         var bySession = filters.Distinct().ToLookup(filter => owners[filter]);
-        return
+        List<MqttSession> sessions =
         [
             .. stored
                 .Keys.Where(number => number % taskCount == task)
@@ -44,19 +50,36 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
                 .Distinct()
                 .Select(number => new MqttSession(clientIdOf(number), [.. bySession[number]], stored.GetValueOrDefault(number, []))),
         ];
+        var states = await offsets.ReadAsync([.. sessions.Select(session => StatePartitionOf(session.ClientId))], cancellationToken);
+        var subscriptions = states.Select(state => FiltersOf(state) ?? []);
+        return [.. sessions.Zip(subscriptions, (session, known) => session with { Subscriptions = known, RemovedFilters = [.. known.Except(filters)] })];
     }
 
-    /// <summary>A record that stores <see cref="Filters"/>. Return it only after the server has confirmed the subscriptions.</summary>
-    public SourceRecord ToOffsetRecord(string topic) =>
+    /// <summary>The records that update the session's stored filters. Return them only after the server has confirmed the subscriptions.</summary>
+    public IEnumerable<SourceRecord> ToOffsetRecords(string topic)
+    {
+        List<string> subscriptions = [.. Subscriptions.Except(RemovedFilters).Union(Filters)];
+        if (!subscriptions.SequenceEqual(Subscriptions))
+            yield return OffsetRecordOf(topic, StatePartitionOf(ClientId), subscriptions);
+        if (!Filters.SequenceEqual(StoredFilters))
+            yield return OffsetRecordOf(topic, PartitionOf(ClientId), Filters);
+    }
+
+    private static SourceRecord OffsetRecordOf(string topic, Dictionary<string, object?> partition, IReadOnlyList<string> filters) =>
         new()
         {
             Topic = topic,
             IsOffsetOnly = true,
-            SourcePartition = PartitionOf(ClientId),
-            SourceOffset = new Dictionary<string, object?> { [FiltersField] = string.Join(',', Filters) },
+            SourcePartition = partition,
+            SourceOffset = new Dictionary<string, object?> { [FiltersField] = string.Join(',', filters) },
         };
 
     private static Dictionary<string, object?> PartitionOf(string clientId) => new() { ["session"] = clientId };
+
+    private static Dictionary<string, object?> StatePartitionOf(string clientId) => new() { [SourceConnector.StateField] = clientId };
+
+    private static string[]? FiltersOf(IReadOnlyDictionary<string, object?>? offset) =>
+        (offset?.GetValueOrDefault(FiltersField) as string)?.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
     // Offsets cannot be listed, and a task that never connected leaves a gap in the session numbers.
     private static async Task<SortedList<int, string[]>> ReadStoredAsync(
@@ -71,8 +94,8 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
         {
             var partitions = Enumerable.Range(first, LookupPageSize).Select(number => PartitionOf(clientIdOf(number)));
             foreach (var (index, offset) in (await offsets.ReadAsync([.. partitions], cancellationToken)).Index())
-                if (offset?.GetValueOrDefault(FiltersField) is string text)
-                    stored[first + index] = text.Split(',', StringSplitOptions.RemoveEmptyEntries);
+                if (FiltersOf(offset) is { } filters)
+                    stored[first + index] = filters;
         }
 
         return stored;

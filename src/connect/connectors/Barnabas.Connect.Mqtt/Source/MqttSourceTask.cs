@@ -54,10 +54,7 @@ public sealed class MqttSourceTask : SourceTask
                 context.Offsets,
                 cancellationToken
             );
-            _sessionOffsets =
-            [
-                .. sessions.Where(session => !session.Filters.SequenceEqual(session.StoredFilters)).Select(session => session.ToOffsetRecord(_topic)),
-            ];
+            _sessionOffsets = [.. sessions.SelectMany(session => session.ToOffsetRecords(_topic))];
             if (sessions.All(session => session.Filters.Count == 0))
                 MqttLogMessages.SessionWithoutFilters(_logger, options.ClientId);
         }
