@@ -20,13 +20,17 @@ public sealed class KafkaStreams : IAsyncDisposable
     // How long threads have to close their clients after CloseTimeout.
     private static readonly TimeSpan AbortTime = TimeSpan.FromSeconds(5);
 
+    // How long a stopped instance waits for a StateChanged handler that has called DisposeAsync and may be blocked on it.
+    private static readonly TimeSpan HandlerTimeout = TimeSpan.FromSeconds(1);
+
     private readonly StreamsInstance _instance;
     private readonly ThreadSupervisor[] _threads;
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _aborting;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lock _gate = new();
+    private readonly InstanceState _state;
     private volatile AggregateException? _firstFailure;
+    private bool _isLaunched;
 
     /// <param name="topology">The topology to run.</param>
     /// <param name="options">The application options.</param>
@@ -49,10 +53,11 @@ public sealed class KafkaStreams : IAsyncDisposable
             _instance.LocalState.Dispose();
             throw new NotSupportedException("Pattern subscriptions and static membership are not supported with the STREAMS protocol.");
         }
+        _state = new((before, after) => StateChanged?.Invoke(before, after));
         _aborting = new(Timeout.InfiniteTimeSpan, environment.Time);
         // A topology with only global tables needs no group.
         var threadCount = _instance.Layout.Parts.All(part => part.IsGlobal) ? 0 : options.ThreadCount;
-        _threads = [.. Enumerable.Range(1, threadCount).Select(number => new ThreadSupervisor(_instance, number, UpdateStateFromThreads))];
+        _threads = [.. Enumerable.Range(1, threadCount).Select(number => new ThreadSupervisor(_instance, number, OnTasksChanged))];
         topology.HiddenTombstones.Logger = _instance.Logger;
         if (_instance.Clients.Unused is { Count: > 0 } unused)
             StreamsLogMessages.UnusedProperties(_instance.Logger, options.ApplicationId, unused);
@@ -62,7 +67,7 @@ public sealed class KafkaStreams : IAsyncDisposable
     public event Action<KafkaStreamsState, KafkaStreamsState>? StateChanged;
 
     /// <summary>The current state of this instance.</summary>
-    public KafkaStreamsState State { get; private set; }
+    public KafkaStreamsState State => _state.Current;
 
     /// <summary>A task that completes when this instance has stopped, or faults with the exception that stopped it.</summary>
     public Task Completion => _completion.Task.Joined();
@@ -84,11 +89,9 @@ public sealed class KafkaStreams : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         OneThread.LeaveCallersContext();
-        if (!TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Created))
+        if (!_state.TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Created))
             throw new InvalidOperationException($"This instance has already been started. Its state is {State}.");
-        var preparing = PrepareAsync(cancellationToken);
-        _ = RunToEndAsync(preparing);
-        await preparing;
+        await LaunchOnceAsync(cancellationToken);
     }
 
     /// <summary>Starts this instance, runs until cancelled, then commits and stops. Throws if a failure stops it earlier.</summary>
@@ -194,26 +197,62 @@ public sealed class KafkaStreams : IAsyncDisposable
     }
 
     /// <summary>Commits and stops. If that exceeds <see cref="StreamsOptions.CloseTimeout"/>, stops without committing.</summary>
+    /// <remarks>A <see cref="StateChanged"/> handler can block on its own call. The last event is then raised after the handler has returned.</remarks>
     public async ValueTask DisposeAsync()
     {
         OneThread.LeaveCallersContext();
         Stop();
+        if (_state.Gate.IsHeldByCurrentThread && !await StopFromHandlerAsync())
+            return;
         await Completion.Ended();
+    }
+
+    // Completes when the instance has stopped. Returns false if the calling handler is still running then, which delays Completion.
+    private async Task<bool> StopFromHandlerAsync()
+    {
+        var returned = _state.HandlersReturned;
+        if (State is not (KafkaStreamsState.NotRunning or KafkaStreamsState.Error))
+        {
+            // The code that raised the event would take these steps only after the handler has returned.
+            StopThreads();
+            _ = LaunchOnceAsync(CancellationToken.None);
+        }
+        await _state.Stopped;
+        await returned.WaitAsync(HandlerTimeout, _instance.Time).Ended();
+        return returned.IsCompleted;
     }
 
     private void Stop()
     {
-        if (TryChange(KafkaStreamsState.NotRunning, KafkaStreamsState.Created))
+        lock (_state.Gate)
         {
-            _instance.LocalState.Dispose();
-            _completion.SetResult();
+            if (State == KafkaStreamsState.Created)
+            {
+                _instance.LocalState.Dispose();
+                _state.SetStopped(KafkaStreamsState.NotRunning);
+                _state.TryChange(KafkaStreamsState.NotRunning, KafkaStreamsState.Created);
+                _completion.SetResult();
+                return;
+            }
         }
-        else if (TryChange(KafkaStreamsState.PendingShutdown, KafkaStreamsState.Rebalancing, KafkaStreamsState.Running))
+        if (_state.TryChange(KafkaStreamsState.PendingShutdown, KafkaStreamsState.Rebalancing, KafkaStreamsState.Running))
             StopThreads();
+    }
+
+    // A second call occurs only after a handler has stopped the instance.
+    private Task LaunchOnceAsync(CancellationToken cancellationToken)
+    {
+        if (Interlocked.Exchange(ref _isLaunched, true))
+            return Task.FromCanceled(_stopping.Token);
+        var preparing = PrepareAsync(cancellationToken);
+        _ = RunToEndAsync(preparing);
+        return preparing;
     }
 
     private void StopThreads()
     {
+        if (_stopping.IsCancellationRequested)
+            return;
         _aborting.CancelAfter(Options.CloseTimeout);
         _stopping.Cancel();
     }
@@ -236,9 +275,13 @@ public sealed class KafkaStreams : IAsyncDisposable
         if (!running.IsCompleted)
             StreamsLogMessages.Abandoned(_instance.Logger, Options.ApplicationId, Options.CloseTimeout);
         var failure = running.Exception ?? _firstFailure;
+        var final = failure is not null ? KafkaStreamsState.Error : KafkaStreamsState.NotRunning;
+        _state.SetStopped(final);
+        // This may be the thread of a handler, in which the final event must not be nested.
+        await _state.HandlersReturned;
         try
         {
-            TryChange(failure is not null ? KafkaStreamsState.Error : KafkaStreamsState.NotRunning, Enum.GetValues<KafkaStreamsState>());
+            _state.TryChange(final, Enum.GetValues<KafkaStreamsState>());
         }
         finally
         {
@@ -253,7 +296,7 @@ public sealed class KafkaStreams : IAsyncDisposable
     {
         await using var instance = _instance;
         await preparing;
-        UpdateStateFromThreads();
+        OnTasksChanged();
         var threads = _threads.Select(thread => thread.RunAsync(_stopping.Token, _aborting.Token)).ToList();
         if (instance.Globals is { } globals)
             threads.Add(globals.FollowAsync(_stopping.Token));
@@ -262,9 +305,8 @@ public sealed class KafkaStreams : IAsyncDisposable
         _firstFailure = first.Exception;
         // If one thread fails, all others stop.
         if (first.IsFaulted)
-            TryChange(KafkaStreamsState.PendingError, KafkaStreamsState.Rebalancing, KafkaStreamsState.Running);
-        if (!_stopping.IsCancellationRequested)
-            StopThreads();
+            ChangeOnAnotherThread(() => _state.TryChange(KafkaStreamsState.PendingError, KafkaStreamsState.Rebalancing, KafkaStreamsState.Running));
+        StopThreads();
         threads.Add(cleaning);
         await Task.WhenAll(threads).Ended();
         // Throw the root cause in preference to the shutdown request that the other threads received.
@@ -286,27 +328,41 @@ public sealed class KafkaStreams : IAsyncDisposable
             ? store
             : throw new TopologyException($"There is no store {name}; the topology has [{string.Join(", ", _instance.Topology.Stores.Keys)}].");
 
+    private void OnTasksChanged() => ChangeOnAnotherThread(UpdateStateFromThreads);
+
     private void UpdateStateFromThreads()
     {
-        lock (_gate)
+        lock (_state.Gate)
         {
             if (_threads.All(thread => thread.Tasks.IsSettled))
-                TryChange(KafkaStreamsState.Running, KafkaStreamsState.Rebalancing);
+                _state.TryChange(KafkaStreamsState.Running, KafkaStreamsState.Rebalancing);
             else
-                TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Running);
+                _state.TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Running);
         }
     }
 
-    private bool TryChange(KafkaStreamsState state, params KafkaStreamsState[] from)
+    // The caller must be able to stop while a handler blocks on DisposeAsync. Until a stop begins, it waits for the handlers and receives their exceptions.
+    private void ChangeOnAnotherThread(Action change)
     {
-        lock (_gate)
+        if (_stopping.IsCancellationRequested)
+            return;
+        if (OneThread.Here is not null || _state.Gate.IsHeldByCurrentThread)
         {
-            var before = State;
-            if (!from.Contains(before))
-                return false;
-            State = state;
-            StateChanged?.Invoke(before, state);
-            return true;
+            change();
+            return;
+        }
+        var changing = Task.Factory.StartNew(change, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        WaitHandle.WaitAny([((IAsyncResult)changing).AsyncWaitHandle, _stopping.Token.WaitHandle]);
+        if (changing.IsCompleted)
+            changing.GetAwaiter().GetResult();
+        else
+            _ = LogFailureAsync();
+
+        async Task LogFailureAsync()
+        {
+            await changing.Ended();
+            if (changing.Exception?.InnerException is { } error)
+                StreamsLogMessages.StateHandlerFailed(_instance.Logger, Options.ApplicationId, error);
         }
     }
 }

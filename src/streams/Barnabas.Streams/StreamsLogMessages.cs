@@ -80,4 +80,7 @@ internal static partial class StreamsLogMessages
 
     [LoggerMessage(19, LogLevel.Warning, "Failed to write a dead letter to {Topic}: {Reason}. Retrying without its {Part}.")]
     public static partial void DeadLetterReduced(ILogger logger, string topic, string reason, string part);
+
+    [LoggerMessage(20, LogLevel.Error, "A StateChanged handler of {ApplicationId} failed while the instance was stopping. The shutdown continues.")]
+    public static partial void StateHandlerFailed(ILogger logger, string applicationId, Exception error);
 }
