@@ -243,16 +243,27 @@ public sealed class AllocationFailureTests
                 Assert.Equal([value], Batches.Values(stored[offset]));
         }
 
+        // As in Apache Kafka, a restart can forget a transaction whose records have all been deleted.
         private string DescribeState()
         {
             _log.UpdateHighWatermark(_log.LogEndOffset);
             var (start, end) = (_log.LogStartOffset, _log.LogEndOffset);
-            var aborted = _log.AbortedTransactionsIn(start, end).Select(static transaction => (transaction.ProducerId, transaction.LastOffset));
+            var withRecords = ReadBatches(_log)
+                .Where(static batch => !new RecordBatch(batch).IsControl)
+                .Select(static batch => new RecordBatch(batch).ProducerId)
+                .ToHashSet();
+            var aborted = _log.AbortedTransactionsIn(start, end)
+                .Where(transaction => withRecords.Contains(transaction.ProducerId))
+                .Select(static transaction => (transaction.ProducerId, transaction.LastOffset));
+            var open = _log.ActiveProducers().Where(static producer => producer.CurrentTransactionStartOffset >= 0);
+            Assert.Equal(Math.Max(start, open.Select(static producer => producer.CurrentTransactionStartOffset).Append(end).Min()), _log.LastStableOffset);
             var producers = _log.ActiveProducers()
-                .Where(producer => ReadBatches(_log).Any(batch => new RecordBatch(batch).ProducerId == producer.ProducerId))
-                .Select(static producer => producer.ProducerId)
+                .Where(producer => withRecords.Contains(producer.ProducerId))
+                .Select(producer =>
+                    (producer.ProducerId, producer.CurrentTransactionStartOffset < 0 ? -1 : Math.Max(start, producer.CurrentTransactionStartOffset))
+                )
                 .Order();
-            return $"offsets {start} to {end}, stable to {_log.LastStableOffset}, aborted {string.Join(' ', aborted)}, producers {string.Join(' ', producers)}";
+            return $"offsets {start} to {end}, aborted {string.Join(' ', aborted)}, producers and their open transactions {string.Join(' ', producers)}";
         }
 
         private void Reopen()
