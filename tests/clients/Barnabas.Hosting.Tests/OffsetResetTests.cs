@@ -18,7 +18,7 @@ public sealed class OffsetResetTests
 {
     public static TheoryData<GroupProtocol> Protocols => [GroupProtocol.Classic, GroupProtocol.Consumer];
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(4)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(4)];
 
     [Theory]
     [MemberData(nameof(Protocols))]

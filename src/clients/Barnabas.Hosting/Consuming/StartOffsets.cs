@@ -26,7 +26,12 @@ internal sealed partial class StartOffsets(IReadOnlyList<string> topics, Consume
 {
     private const long EarliestTimestamp = -2;
     private const long LatestTimestamp = -1;
+    private const int AgreementRounds = 3;
 
+    // The commit metadata that distinguishes a start offset from progress.
+    private const string StartMetadata = "start";
+
+    private static readonly TimeSpan AgreementInterval = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan EarlyCommitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan TopicCreationTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
@@ -136,7 +141,7 @@ internal sealed partial class StartOffsets(IReadOnlyList<string> topics, Consume
         await fetching;
         await finding;
 
-        var commit = new CommitOffsets();
+        List<(TopicPartition Partition, Uuid TopicId, long Offset)> starts = [];
         var skipped = first.ToDictionary(static topic => topic.Name, static _ => 0L);
         var earliest = await ListAsync(lookup, PartitionsOf(first), EarliestTimestamp, cancellationToken);
         foreach (var topic in first)
@@ -145,12 +150,15 @@ internal sealed partial class StartOffsets(IReadOnlyList<string> topics, Consume
             foreach (var partition in PartitionsOf([topic]))
             {
                 var offset = topicId == topic.TopicId && offsets.TryGetValue(partition, out var start) ? start : earliest[partition].Offset;
-                commit.Set(partition, new(offset), topic.TopicId);
+                starts.Add((partition, topic.TopicId, offset));
                 skipped[topic.Name] += Math.Max(0, offset - earliest[partition].Offset);
             }
         }
 
-        await committer.CommitAsync(commit, CommitKind.Verified, options.ApiTimeout, cancellationToken);
+        if (committer == consumer.Committer)
+            await AgreeAsync(committer, starts, consumer.Cluster.Time, cancellationToken);
+        else
+            await CommitAsync(committer, starts, cancellationToken);
         foreach (var topic in first)
         {
             MarkStarted(topic.Name);
@@ -160,6 +168,40 @@ internal sealed partial class StartOffsets(IReadOnlyList<string> topics, Consume
             else
                 LogStarted(logger, options.GroupId!, topic.Name);
         }
+    }
+
+    // Members that are assigned their partitions together race each other, and the last commit wins. So that the earliest start prevails, each waits until
+    // all have found no offsets, and then lowers any later start.
+    private async Task AgreeAsync(
+        OffsetCommitter committer,
+        List<(TopicPartition Partition, Uuid TopicId, long Offset)> starts,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        await Task.Delay(AgreementInterval, time, cancellationToken);
+        for (var round = 0; round < AgreementRounds; round++)
+        {
+            var committed = await committer.FetchAsync(starts.ConvertAll(static start => start.Partition), options.ApiTimeout, cancellationToken);
+            var earlier = starts.FindAll(start =>
+                committed.GetValueOrDefault(start.Partition) is not { } other || (other.Metadata == StartMetadata && other.Offset > start.Offset)
+            );
+            if (earlier.Count > 0)
+                await CommitAsync(committer, earlier, cancellationToken);
+            await Task.Delay(AgreementInterval, time, cancellationToken);
+        }
+    }
+
+    private async Task CommitAsync(
+        OffsetCommitter committer,
+        List<(TopicPartition Partition, Uuid TopicId, long Offset)> starts,
+        CancellationToken cancellationToken
+    )
+    {
+        var commit = new CommitOffsets();
+        foreach (var (partition, topicId, offset) in starts)
+            commit.Set(partition, new(offset) { Metadata = StartMetadata }, topicId);
+        await committer.CommitAsync(commit, CommitKind.Verified, options.ApiTimeout, cancellationToken);
     }
 
     // The end offset misses the records that were written since the start. The search by time misses those with an older timestamp.
