@@ -4,7 +4,7 @@
 # The Native AOT binary is built for x86-64 only.
 ARG PLATFORM=linux/amd64
 
-FROM --platform=$PLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$PLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends binutils gcc libc6-dev python3 zlib1g-dev
 WORKDIR /source
 COPY . .

@@ -14,6 +14,8 @@ updates:
       - dependency-name: Microsoft.Extensions.*
       - dependency-name: OpenTelemetry.Api.ProviderBuilderExtensions
       - dependency-name: System.IO.Hashing
+      # Later versions require a fee from commercial users.
+      - dependency-name: JsonPath.Net
       # A source generator cannot use a newer compiler API than that of the oldest supported SDK.
       - dependency-name: Microsoft.CodeAnalysis.CSharp
       # The templates reference this repository's own packages.

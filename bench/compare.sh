@@ -14,7 +14,7 @@ if [[ " $* " != *" --peers "* && ! ( -x ${BARNABAS_PEERS:-}/kafka/bin/kafka-topi
   build_kbench || echo "The rows that use kbench will fail." >&2
 fi
 case " $* " in *" --home "*) set -- --results "$here/results" "$@" ;; *) BARNABAS_BUILD_ONLY=1 "$home/bin/barnabas"; set -- --home "$home" --results "$here/results" "$@" ;; esac
-exe=$here/Barnabas.Bench/bin/Release/net10.0/Barnabas.Bench
+exe=$here/Barnabas.Bench/bin/Release/net11.0/Barnabas.Bench
 if [ ! -x "$exe" ] || [ -n "$(find "$here/Barnabas.Bench" -maxdepth 2 \( -name '*.cs' -o -name '*.java' -o -name '*.py' \) -newer "$exe.dll" -print -quit)" ]; then
   dotnet build "$here/Barnabas.Bench" -c Release -v q -nologo >&2
 fi

@@ -6,5 +6,5 @@ root=$(dirname "$(dirname "$(readlink -f "$0")")")
 export BARNABAS_FUZZ_SECONDS=${1:-60}
 for project in Protocol Transport Broker; do
   dotnet build "$root"/tests/*/"Barnabas.$project.Tests" -v q -nologo > /dev/null
-  "$root"/tests/*/"Barnabas.$project.Tests/bin/Debug/net10.0/Barnabas.$project.Tests" -noLogo -class "*Fuzz*"
+  "$root"/tests/*/"Barnabas.$project.Tests/bin/Debug/net11.0/Barnabas.$project.Tests" -noLogo -class "*Fuzz*"
 done

@@ -57,7 +57,8 @@ if [ -n "${BARNABAS_PEERS:-}${KAFKA_HOME:-}" ]; then
     case $package in openjdk*) command -v javac >/dev/null && continue ;; esac
     apt_install $package
   done
-  command -v npm >/dev/null || apt_install nodejs npm
+  # Debian's Node.js is too old for samples/sensors/clients.
+  if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null && cached node conda nodejs=26.10.0; then PATH=$cached/bin:$PATH; fi
 fi
 if link_peers "$work/peers"; then
   if [ -d "$BARNABAS_PEERS/wheels" ]; then

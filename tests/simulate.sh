@@ -11,4 +11,4 @@ dotnet build tests/testing/Barnabas.Testing.Tests -c Release -v q -nologo >&2
 export DOTNET_GCgen0size=0x10000000
 export BARNABAS_SEEDS=${1:-10000} BARNABAS_FIRST_SEED=${2:-1}
 [ "$BARNABAS_SEEDS" != 1 ] || export BARNABAS_SEED=$BARNABAS_FIRST_SEED
-exec tests/testing/Barnabas.Testing.Tests/bin/Release/net10.0/Barnabas.Testing.Tests -noLogo -noColor -class Barnabas.Testing.Tests.Proof.TrialTests
+exec tests/testing/Barnabas.Testing.Tests/bin/Release/net11.0/Barnabas.Testing.Tests -noLogo -noColor -class Barnabas.Testing.Tests.Proof.TrialTests

@@ -12,7 +12,7 @@ link_peers "$work/peers" || exit 2
 BARNABAS_BUILD_ONLY=1 bin/barnabas || exit 1
 for project in samples/sensors tests/system/Barnabas.Interop.Tests; do dotnet build "$project" -c Release -v q -nologo || exit 1; done
 export BARNABAS_STRIKES=${1:-50} BARNABAS_EXACTLY_ONCE_KILLS=${1:-50} BARNABAS_TIMEOUT_FACTOR=$((1 + ${1:-50} / 10))
-run() { tests/system/Barnabas.Interop.Tests/bin/Release/net10.0/Barnabas.Interop.Tests -noLogo -noColor -parallel none -showLiveOutput "$@"; }
+run() { tests/system/Barnabas.Interop.Tests/bin/Release/net11.0/Barnabas.Interop.Tests -noLogo -noColor -parallelMode none -showLiveOutput "$@"; }
 run -class '*GroupsOfAClusterTests'; groups=$?
 run -method '*ExactlyOnceTests.*'; transactions=$?
 run -class '*HistoryTests'; history=$?

@@ -71,8 +71,8 @@ add_assemblies() { # add_assemblies LIBEXEC
   build publish src/cli/Barnabas.Cli -r linux-x64 --self-contained false -p:UseAppHost=false -o "$work/managed"
   rm "$work"/managed/*.pdb
   cp "$work"/managed/* "$1/"
-  # Plug-ins refer to it; where they run, the framework has it.
-  cp "$(find "$(dirname "$(readlink -f "$(command -v dotnet)")")/shared/Microsoft.AspNetCore.App" -name Microsoft.Extensions.Logging.Abstractions.dll | sort -V | tail -n 1)" "$1/"
+  # Plugin projects from the template of 0.2.0 reference this file. At run time, the framework provides it.
+  cp "$(find "$(dirname "$(readlink -f "$(command -v dotnet)")")/shared/Microsoft.NETCore.App" -name Microsoft.Extensions.Logging.Abstractions.dll | sort -V | tail -n 1)" "$1/"
   # NuGet extracts files with mode 0744.
   find "$1" -type f -exec chmod 644 {} +
   strip --strip-unneeded --remove-section=.comment "$1"/*.so
@@ -155,7 +155,7 @@ nuget() {
   for package in "$out"/*.nupkg; do made "${package##*/}"; done
 }
 
-command -v dotnet > /dev/null || fail "the .NET 10 SDK is not installed"
+command -v dotnet > /dev/null || fail "the .NET 11 SDK is not installed"
 command -v python3 > /dev/null || fail "python3 is not installed; it collects the third-party licenses"
 read_version
 for kind in "${kinds[@]}"; do

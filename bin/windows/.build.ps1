@@ -25,7 +25,7 @@ function Test-Outdated([string] $Stamp, [string[]] $Sources) {
 }
 
 function Publish-Project([string] $Project, [string] $Build, [string] $Name, [string[]] $Options = @()) {
-    if (-not (Get-Command dotnet -ErrorAction Ignore)) { throw 'the .NET 10 SDK is needed to build it (dotnet is not on the PATH)' }
+    if (-not (Get-Command dotnet -ErrorAction Ignore)) { throw 'the .NET 11 SDK is needed to build it (dotnet is not on the PATH)' }
     Write-Output "Building $Project. This happens on first use and after changes."
     # This file becomes the stamp, so that a change during the build causes another build.
     $null = [IO.Directory]::CreateDirectory($Build)

@@ -5,4 +5,4 @@ project=tests/connect/Barnabas.Connect.Storage.Tests
 BARNABAS_BUILD_ONLY=1 bin/barnabas
 dotnet build -c Release -v q -nologo "$project"
 # The metastore cannot bind only loopback.
-unshare -rn sh -c 'ip link set lo up && exec "$@"' sh "$project/bin/Release/net10.0/Barnabas.Connect.Storage.Tests" -explicit only -failSkips
+unshare -rn sh -c 'ip link set lo up && exec "$@"' sh "$project/bin/Release/net11.0/Barnabas.Connect.Storage.Tests" -explicit only -failSkips

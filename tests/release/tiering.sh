@@ -5,4 +5,4 @@ project=tests/system/Barnabas.Operations.Tests
 . tests/runner/native.sh
 export BARNABAS_STRIKES=${BARNABAS_STRIKES:-20}
 dotnet build -c Release -v q -nologo "$project"
-"$project/bin/Release/net10.0/Barnabas.Operations.Tests" -showLiveOutput -failSkips -method '*history_under_random_faults'
+"$project/bin/Release/net11.0/Barnabas.Operations.Tests" -showLiveOutput -failSkips -method '*history_under_random_faults'

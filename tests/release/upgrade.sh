@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Builds the commit BARNABAS_PREVIOUS_COMMIT (a72b0653), and upgrades a cluster of it under load.
+# BARNABAS_PREVIOUS_PACKAGES can name a directory with its packages.
 set -euo pipefail
-BARNABAS_PREVIOUS_RELEASE=$(mktemp -d)
-export BARNABAS_PREVIOUS_RELEASE
-trap 'rm -rf "$BARNABAS_PREVIOUS_RELEASE"' EXIT
-git clone -q . "$BARNABAS_PREVIOUS_RELEASE"
-git -C "$BARNABAS_PREVIOUS_RELEASE" checkout -q "${BARNABAS_PREVIOUS_COMMIT:-a72b0653}"
-BARNABAS_BUILD_ONLY=1 "$BARNABAS_PREVIOUS_RELEASE/bin/barnabas"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+previous=${BARNABAS_PREVIOUS_PACKAGES:-$work/packages}
+[ -d "$previous" ] || tests/runner/package-previous.sh "$previous"
+export BARNABAS_PREVIOUS_RELEASE=$work/previous
+tar -xzf "$previous"/barnabas-*-linux-x64.tar.gz --one-top-level="$BARNABAS_PREVIOUS_RELEASE" --strip-components=1
 ./test.sh --all Operations

@@ -23,11 +23,7 @@ fi
 
 packages=${BARNABAS_PACKAGES:-$work/packages} previous=${BARNABAS_PREVIOUS_PACKAGES:-$work/previous}
 [ -d "$packages" ] || BARNABAS_PACKAGES=$packages tools/package.sh --uncompressed linux-x64 deb container
-if [ ! -d "$previous" ]; then
-  git clone -q . "$work/source"
-  git -C "$work/source" checkout -q "${BARNABAS_PREVIOUS_COMMIT:-a72b0653}"
-  BARNABAS_PACKAGES=$previous "$work/source/tools/package.sh" linux-x64 deb
-fi
+[ -d "$previous" ] || tests/runner/package-previous.sh "$previous"
 
 cd "$work"
 tar -xzf "$packages"/barnabas-*-linux-x64.tar.gz --one-top-level=client --strip-components=1

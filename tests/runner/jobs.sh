@@ -39,7 +39,7 @@ exec_job() { # JOB [METHOD...]
   local command=(tests/runner/lint.sh "$1") project=${1%-*} output=$results/$1 niceness=0 filter='' class method
   [ $# = 1 ] || output=$results/rerun/$1
   if ! is_linter "$1"; then
-    command=("$(directory "$project")/bin/Release/net10.0/Barnabas.$project.Tests" -noLogo -noColor -xml "$output.xml")
+    command=("$(directory "$project")/bin/Release/net11.0/Barnabas.$project.Tests" -noLogo -noColor -result-xml "$output.xml")
     for method in "${@:2}"; do command+=(-method "$method"); done
     [ "$BARNABAS_LONG_SCENARIOS" = 1 ] || command+=(-trait- Duration=long)
     # Otherwise xUnit fails a theory if one of its attributes returns no row.

@@ -6,7 +6,6 @@ using Barnabas.Bench.Systems;
 using Barnabas.Client;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
-using MySqlConnector;
 using Npgsql;
 using NpgsqlTypes;
 
@@ -91,7 +90,7 @@ internal static class JdbcRows
             .Append(invariant, $"{(Next(ref reader).GetBoolean() ? 1 : 0)},'{NextText(ref reader)}',")
             .Append(invariant, $"'{DateTime.UnixEpoch.AddMilliseconds(Next(ref reader).GetInt64()):yyyy-MM-dd HH:mm:ss.fff}')");
 
-        static string NextText(ref Utf8JsonReader reader) => MySqlHelper.EscapeString(Next(ref reader).GetString()!);
+        static string NextText(ref Utf8JsonReader reader) => Next(ref reader).GetString()!.Replace(@"\", @"\\").Replace("'", "''");
     }
 
     /// <summary>Writes a generated row into a COPY.</summary>

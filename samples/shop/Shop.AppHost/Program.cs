@@ -5,8 +5,8 @@ var settings = builder.Configuration;
 var data = Directory.CreateDirectory(Path.GetFullPath(settings["Data"] ?? "../data", builder.AppHostDirectory)).FullName;
 
 var kafka = settings.GetConnectionString("kafka") is null ? AddBroker() : builder.AddConnectionString("kafka");
-AddService<Projects.Shop_Orders>("orders", settings.GetValue("OrdersPort", 5100));
-AddService<Projects.Shop_Inventory>("inventory", settings.GetValue("InventoryPort", 5101));
+AddService("orders", "../Shop.Orders", settings.GetValue("OrdersPort", 5100));
+AddService("inventory", "../Shop.Inventory", settings.GetValue("InventoryPort", 5101));
 builder.Build().Run();
 
 IResourceBuilder<IResourceWithConnectionString> AddBroker() =>
@@ -21,12 +21,11 @@ IResourceBuilder<IResourceWithConnectionString> AddBroker() =>
         .WithTopic("orders-failed");
 
 // Each service has its own database: a SQLite file, or a database on the server that ConnectionStrings:postgres names.
-void AddService<TProject>(string name, int port)
-    where TProject : IProjectMetadata, new()
+void AddService(string name, string project, int port)
 {
     var database = settings.GetConnectionString("postgres") is { } server ? $"{server};Database=shop_{name}" : $"Data Source={Path.Combine(data, name)}.db";
     builder
-        .AddProject<TProject>(name)
+        .AddDotnetProject(name, project)
         .WithHttpEndpoint(port)
         .WithHttpHealthCheck("/health")
         .WithEnvironment("ConnectionStrings__database", database)

@@ -1,2 +1,2 @@
 // These tests mostly wait for group intervals, timeouts and unreachable brokers.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]

@@ -6,7 +6,7 @@ using Barnabas.Tests.Support;
 [assembly: AssemblyFixture(typeof(MongoServer))]
 
 // These tests mostly wait for timers and for the server.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]
 
 namespace Barnabas.Connect.MongoDb.Tests;
 

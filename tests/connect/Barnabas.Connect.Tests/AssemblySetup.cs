@@ -1,2 +1,2 @@
 // These tests spend most of their time waiting for rebalances and connector intervals.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]

@@ -22,7 +22,7 @@ internal sealed class KillableProcess(ProcessStartInfo start) : IAsyncDisposable
     {
         var configuration = typeof(KillableProcess).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         var directory = Path.Combine(Repository.Root, "samples", "shop", project);
-        return new(Path.Combine(directory, "bin", configuration, "net10.0", project), arguments) { WorkingDirectory = directory };
+        return new(Path.Combine(directory, "bin", configuration, "net11.0", project), arguments) { WorkingDirectory = directory };
     }
 
     public void Start()

@@ -1,2 +1,2 @@
 // These tests spend most of their time waiting for rebalances, commits and Java.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]

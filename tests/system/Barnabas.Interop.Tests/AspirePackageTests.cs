@@ -13,9 +13,11 @@ public sealed class AspirePackageTests
                 export NUGET_PACKAGES=$PWD/cache
                 mkdir feed app; cp $packages/{Barnabas.Aspire.Hosting,Barnabas.Client,barnabas}.[0-9]*.nupkg feed/; cd app
                 cat > app.csproj <<'P'
-                <Project Sdk="Aspire.AppHost.Sdk/13.6.5">
-                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+                <Project Sdk="Microsoft.NET.Sdk">
+                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
                   <PropertyGroup><RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources><NuGetAudit>false</NuGetAudit></PropertyGroup>
+                  <PropertyGroup><Path>$(Path):$(NetCoreRoot)</Path></PropertyGroup>
+                  <ItemGroup><PackageReference Include="Aspire.Hosting.AppHost" Version="17.0.0" /></ItemGroup>
                   <ItemGroup><PackageReference Include="Barnabas.Aspire.Hosting" Version="*" /></ItemGroup>
                 </Project>
                 P

@@ -44,9 +44,9 @@ internal sealed record ExternalClient(string Name, string Executable, params str
             }
         );
 
-    private static string Sensors => Path.GetFullPath(Script("../bin/Release/net10.0/sensors"));
+    private static string Sensors => Path.GetFullPath(Script("../bin/Release/net11.0/sensors"));
 
-    private static string ConfluentDotnet => Script("confluent-dotnet/bin/Release/net10.0/linux-x64/confluent-dotnet");
+    private static string ConfluentDotnet => Script("confluent-dotnet/bin/Release/net11.0/linux-x64/confluent-dotnet");
 
     private static string Script(string name) => Path.Combine(Scripts, name);
 

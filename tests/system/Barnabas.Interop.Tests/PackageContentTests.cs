@@ -6,7 +6,7 @@ public sealed class PackageContentTests
     [Theory]
     [InlineData("tar -xzf $packages/barnabas-*-linux-x64.tar.gz --strip-components=1", ".")]
     [InlineData("dpkg-deb -x $packages/barnabas_*_amd64.deb .", "usr/share/doc/barnabas")]
-    [InlineData("python3 -m zipfile -e $packages/barnabas.[0-9]*.nupkg .", "tools/net10.0/any")]
+    [InlineData("python3 -m zipfile -e $packages/barnabas.[0-9]*.nupkg .", "tools/net11.0/any")]
     public async Task A_package_contains_the_console_and_the_license_of_every_dependency(string unpack, string noticeDirectory)
     {
         var missing = await IsolatedShell.RunAsync(

@@ -17,7 +17,7 @@ public sealed class PackageTests
         dotnet new install $packages/Barnabas.Templates.*.nupkg > installed 2>&1 || { cat installed; exit 1; }
         dotnet new barnabas-app -n Shop > new && cd Shop
         dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-        dotnet bin/Debug/net10.0/Shop.dll localhost:$port > ../orders & await ../orders 'order 3'
+        dotnet bin/Debug/net11.0/Shop.dll localhost:$port > ../orders & await ../orders 'order 3'
         cat ../orders
 
         """;
@@ -58,7 +58,7 @@ public sealed class PackageTests
                 """;
         await BuildCounterAsync();
         Assert.Equal(
-            "The connectors in plugins require the .NET runtime: install aspnetcore-runtime-10.0, or set DOTNET_ROOT to its directory\n",
+            "The connectors in plugins require the .NET runtime: install aspnetcore-runtime-11.0, or set DOTNET_ROOT to its directory\n",
             await IsolatedShell.RunAsync(script)
         );
         var output = await IsolatedShell.RunAsync(
@@ -142,7 +142,7 @@ public sealed class PackageTests
             mkdir feed app; cp $packages/{{package}}.[0-9]*.nupkg feed/; cd app
             for name in {{dependencies}}; do cp $packages/Barnabas.$name.[0-9]*.nupkg ../feed/; done
             cat > app.csproj <<'P'
-            <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources></PropertyGroup>
+            <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources></PropertyGroup>
             <ItemGroup><PackageReference Include="{{package}}" Version="*" /></ItemGroup></Project>
             P
             echo 'System.Console.WriteLine(typeof({{type}}));' > Program.cs
@@ -165,7 +165,7 @@ public sealed class PackageTests
                 return archive.Entries.Select(entry => entry.FullName).Where(name => name.StartsWith("lib/", StringComparison.Ordinal)).ToList();
             })
             .ToList();
-        Assert.Contains("lib/net10.0/Barnabas.Protocol.dll", assemblies);
+        Assert.Contains("lib/net11.0/Barnabas.Protocol.dll", assemblies);
         Assert.Distinct(assemblies);
     }
 
@@ -179,7 +179,7 @@ public sealed class PackageTests
             tar -xzf $packages/barnabas-*-linux-x64.tar.gz --strip-components=3 --wildcards 'barnabas-*/templates/connector/*.cs'
             cat > app.csproj <<'P'
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable></PropertyGroup>
+              <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable></PropertyGroup>
               <PropertyGroup><ImplicitUsings>enable</ImplicitUsings><RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources></PropertyGroup>
               <ItemGroup><PackageReference Include="Barnabas.Connect.Testing" Version="*" /></ItemGroup>
             </Project>
@@ -216,14 +216,14 @@ public sealed class PackageTests
                 dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
                 for topic in machines sensor-data verdicts; do barnabas topics create $topic --bootstrap-server localhost:$port > made; done
                 echo '7:press' | barnabas console-producer --bootstrap-server localhost:$port --topic machines --reader-property parse.key=true --reader-property key.separator=:
-                dotnet bin/Debug/net10.0/Judge.dll localhost:$port > said & await said 'Processing sensor readings'
+                dotnet bin/Debug/net11.0/Judge.dll localhost:$port > said & await said 'Processing sensor readings'
                 echo '{"deviceId": 7, "sensor1": 95.5, "isFail": false}' | barnabas console-producer --bootstrap-server localhost:$port --topic sensor-data
                 barnabas console-consumer --bootstrap-server localhost:$port --topic verdicts --from-beginning --max-messages 1
                 cd ../Shop
                 # The first program of the client guide, with this node's port.
                 tar -xOzf $packages/barnabas-*-linux-x64.tar.gz --wildcards 'barnabas-*/docs/client.md' | awk '/^```/ { fences++; next } fences == 1' | sed "s/localhost:9092/localhost:$port/" > Program.cs
                 dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-                dotnet bin/Debug/net10.0/Shop.dll
+                dotnet bin/Debug/net11.0/Shop.dll
                 barnabas console-consumer --bootstrap-server localhost:$port --topic hello-kafka --from-beginning --max-messages 1
                 barnabas stop
                 """,
@@ -264,12 +264,12 @@ public sealed class PackageTests
                 P
                 cat > app.csproj <<'P'
                 <Project Sdk="Microsoft.NET.Sdk">
-                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>
-                  <ItemGroup><PackageReference Include="Barnabas.Hosting" Version="*" /><PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" /></ItemGroup>
+                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>
+                  <ItemGroup><PackageReference Include="Barnabas.Hosting" Version="*" /><PackageReference Include="Microsoft.Extensions.Hosting" Version="11.0.0" /></ItemGroup>
                 </Project>
                 P
                 dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-                for servers in localhost:$port $others; do SERVERS=$servers dotnet bin/Debug/net10.0/app.dll | grep -v '^info:\|^warn:\|^  '; done
+                for servers in localhost:$port $others; do SERVERS=$servers dotnet bin/Debug/net11.0/app.dll | grep -v '^info:\|^warn:\|^  '; done
                 """,
             withDotnet: true,
             withNetwork: true
@@ -312,12 +312,12 @@ public sealed class PackageTests
                 P
                 cat > app.csproj <<'P'
                 <Project Sdk="Microsoft.NET.Sdk">
-                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>
+                  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>
                   <ItemGroup><PackageReference Include="Barnabas.Confluent" Version="*" /><PackageReference Include="Barnabas.SchemaRegistry" Version="*" /></ItemGroup>
                 </Project>
                 P
                 dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-                for servers in localhost:$port $others; do dotnet bin/Debug/net10.0/app.dll $servers; done
+                for servers in localhost:$port $others; do dotnet bin/Debug/net11.0/app.dll $servers; done
                 """,
             withDotnet: true,
             withNetwork: true

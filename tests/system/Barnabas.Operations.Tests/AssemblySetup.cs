@@ -1,2 +1,2 @@
 // These tests mostly wait for processes, so several classes can share two cores.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]

@@ -10,6 +10,7 @@ using Barnabas.Transport.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet;
 using MQTTnet.Formatter;
+using TlsContext = Barnabas.Transport.Tls.TlsContext;
 
 namespace Barnabas.Connect.Mqtt;
 

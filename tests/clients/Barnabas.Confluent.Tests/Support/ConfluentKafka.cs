@@ -15,7 +15,7 @@ public sealed class ConfluentKafka : IDisposable
         <Project Sdk="Microsoft.NET.Sdk">
           <PropertyGroup>
             <OutputType>Exe</OutputType>
-            <TargetFramework>net10.0</TargetFramework>
+            <TargetFramework>net11.0</TargetFramework>
             <RuntimeIdentifier>linux-x64</RuntimeIdentifier>
             <SelfContained>false</SelfContained>
             <ImplicitUsings>enable</ImplicitUsings>

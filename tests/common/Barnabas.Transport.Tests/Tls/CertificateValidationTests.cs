@@ -5,6 +5,7 @@ using Barnabas.Transport.Memory;
 using Barnabas.Transport.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Barnabas.Transport.Tests.Tls.TlsPeers;
+using TlsContext = Barnabas.Transport.Tls.TlsContext;
 
 namespace Barnabas.Transport.Tests.Tls;
 

@@ -6,6 +6,7 @@ using Barnabas.Testing;
 using Barnabas.Tests.Support;
 using Barnabas.Transport.Tls;
 using static Barnabas.Transport.Tests.Tls.TlsPeers;
+using TlsContext = Barnabas.Transport.Tls.TlsContext;
 
 namespace Barnabas.Transport.Tests.Tls;
 

@@ -4,6 +4,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Transport.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 using MySqlConnector;
+using TlsContext = Barnabas.Transport.Tls.TlsContext;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Barnabas.Transport.Tls;
 using MongoDB.Driver.Core.Configuration;
 using MongoDB.Driver.Core.Connections;
+using TlsContext = Barnabas.Transport.Tls.TlsContext;
 
 namespace Barnabas.Connect.MongoDb.Connections;
 
