@@ -27,7 +27,7 @@ internal sealed class S3HttpClients(S3Options options, TimeProvider time) : Http
             StallTimeout = options.StallTimeout,
             StartTimeout = options.StartTimeout,
             ServerTimeOf = static request => IsCopy(request) || IsCompletion(request) ? CopyTime : TimeSpan.Zero,
-            IsStreamed = static request => request.Method == HttpMethod.Get && request.RequestUri!.Query.Length == 0,
+            IsStreamed = static request => request.Method == HttpMethod.Get && request.RequestUri!.Query == "?x-id=GetObject",
         };
         return new(new ListingHandler(handler)) { Timeout = Timeout.InfiniteTimeSpan };
     }

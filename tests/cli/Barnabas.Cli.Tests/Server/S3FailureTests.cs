@@ -22,7 +22,7 @@ public sealed class S3FailureTests
         await store.WriteAsync("a/b", new MemoryStream("123456789"u8.ToArray()), Token);
 
         var put = Assert.Single(server.Requests);
-        Assert.Equal(("PUT", "/lake/a/b", "123456789"), (put.Method, put.Target, put.Body));
+        Assert.Equal(("PUT", "/lake/a/b?x-id=PutObject", "123456789"), (put.Method, put.Target, put.Body));
         Assert.Equal(("4waSgw==", "UNSIGNED-PAYLOAD"), (put.Headers[Crc], put.Headers["x-amz-content-sha256"]));
         Assert.Equal("STANDARD_IA", put.Headers["x-amz-storage-class"]);
         Assert.Contains(Crc, put.Headers["Authorization"], StringComparison.Ordinal);

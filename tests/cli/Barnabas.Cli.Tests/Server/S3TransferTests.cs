@@ -46,7 +46,7 @@ public sealed class S3TransferTests
     {
         var count = 0;
         await using var server = new ScriptedHttpServer(request =>
-            request.Target == "/lake/denied" ? Error(403, "AccessDenied")
+            request.Target == "/lake/denied?x-id=GetObject" ? Error(403, "AccessDenied")
             : ++count % 2 == 1 ? Error(503, "SlowDown")
             : Response(200, "<ListBucketResult></ListBucketResult>")
         );
