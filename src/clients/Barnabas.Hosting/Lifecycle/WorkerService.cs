@@ -82,7 +82,17 @@ internal abstract class WorkerService : BackgroundService, IHostedLifecycleServi
     /// <inheritdoc cref="IHealthSource.DescribeProblemsAsync"/>
     protected abstract IEnumerable<string> DescribeProblems();
 
-    protected sealed override Task ExecuteAsync(CancellationToken stoppingToken) => _running;
+    protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            await _running;
+        }
+        catch (Exception error) when (error is not OperationCanceledException || !_stopping.IsCancellationRequested)
+        {
+            _failures.Report(_name, error);
+        }
+    }
 
     private async Task ReportFailureAsync(Task work)
     {
@@ -95,7 +105,7 @@ internal abstract class WorkerService : BackgroundService, IHostedLifecycleServi
         {
             // The host keeps running if its BackgroundServiceExceptionBehavior is Ignore.
             _failure = error.Message;
-            _failures.Report();
+            _failures.SetExitCode();
             throw;
         }
     }
