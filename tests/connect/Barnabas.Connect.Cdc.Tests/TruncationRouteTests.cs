@@ -79,7 +79,8 @@ public sealed class TruncationRouteTests(Servers servers)
         await using var source = await StartAsync(database, settings);
         await source.ReadAsync(topic, tables);
 
-        await database.QueryAsync("truncate t; insert into t values (3)");
+        // One transaction, so that the copy after the truncation has the new row.
+        await database.QueryAsync("begin; truncate t; insert into t values (3); commit");
         await source.ReadAsync(topic, (2 * tables) + 1);
         await source.StopAsync();
         await source.ResumeAsync();
