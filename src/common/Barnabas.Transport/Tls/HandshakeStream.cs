@@ -3,9 +3,9 @@ using Barnabas.Transport.Server;
 namespace Barnabas.Transport.Tls;
 
 /// <summary>
-/// The stream below a server's SslStream. SslStream validates the client's certificate only after it has written its last handshake messages, and on Linux
-/// it sends no alert. This stream therefore buffers handshake messages until the next read, so that an alert can replace the last ones. The stream holds a
-/// CPU permit from the end of each read to the start of the next, because SslStream does its computation between reads.
+/// The stream below a server's SslStream. For a rejected client certificate, SslStream sends internal_error or no alert, and revocation is checked only
+/// after its last messages. This stream therefore buffers handshake messages until the next read, so that an alert can replace the last ones. The stream
+/// holds a CPU permit from the end of each read to the start of the next, because SslStream does its computation between reads.
 /// </summary>
 internal sealed class HandshakeStream(ITransportConnection connection, CpuGate gate) : TransportStream(connection)
 {

@@ -206,7 +206,7 @@ public sealed class TlsConnection : ITransportConnection
                 RemoteEndPoint,
                 isPlaintext ? "the client does not use TLS; set its security.protocol to SSL or SASL_SSL" : Reason(e)
             );
-            if (e is CertificateRejectedException rejected)
+            if (RejectionOf(e) is { } rejected)
                 handshake.ReplaceWithAlert(rejected.Alert);
             if (handshake.HasBufferedMessages)
                 await SendAlertAsync(handshake, cancellationToken);
@@ -244,10 +244,15 @@ public sealed class TlsConnection : ITransportConnection
             PeerCertificate = X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
     }
 
+    // SslStream wraps an exception of the validation callback if the TLS library made the call.
+    private static CertificateRejectedException? RejectionOf(Exception e) =>
+        e as CertificateRejectedException ?? e.InnerException as CertificateRejectedException;
+
     private static string Reason(Exception e) =>
-        e.InnerException is { } inner and not TransportException
+        RejectionOf(e) is { } rejected ? rejected.Message
+        : e.InnerException is { } inner and not TransportException
             ? $"{e.Message.Replace(", see inner exception", "", StringComparison.Ordinal).TrimEnd('.')}: {inner.GetBaseException().Message}"
-            : e.Message;
+        : e.Message;
 
     private TransportException Broken(Exception e) =>
         e as TransportException

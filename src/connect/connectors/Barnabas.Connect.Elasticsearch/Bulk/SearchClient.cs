@@ -107,7 +107,7 @@ internal sealed class SearchClient : IDisposable
         }
         catch (HttpRequestException error)
         {
-            var cause = error.InnerException?.Message is { } inner && !error.Message.Contains(inner, StringComparison.Ordinal) ? " " + inner : "";
+            var cause = error.GetBaseException().Message is var inner && !error.Message.Contains(inner, StringComparison.Ordinal) ? " " + inner : "";
             throw Failure(HostNames.Reason(error, error.Message + cause), error.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)

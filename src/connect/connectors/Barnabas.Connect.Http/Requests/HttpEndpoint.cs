@@ -139,7 +139,7 @@ internal sealed partial class HttpEndpoint : IDisposable
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
             var reason =
-                error.InnerException is { } inner && !error.Message.Contains(inner.Message, StringComparison.Ordinal)
+                error.GetBaseException() is var inner && !error.Message.Contains(inner.Message, StringComparison.Ordinal)
                     ? $"{error.Message} {inner.Message}"
                     : error.Message;
             throw new HttpFailureException(HostNames.Reason(error, reason), isRetriable: true, cause: error);

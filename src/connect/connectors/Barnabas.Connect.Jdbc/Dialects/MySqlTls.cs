@@ -89,7 +89,7 @@ internal sealed class MySqlTls
     /// <summary>Adds the cause to the driver's generic message for a failed handshake. Returns null for other errors.</summary>
     public static IOException? ExplainHandshakeFailure(Exception error) =>
         (error as AuthenticationException ?? error.InnerException as AuthenticationException) is { } cause
-            ? new IOException($"The TLS handshake failed: {cause.Message}", error)
+            ? new IOException($"The TLS handshake failed: {cause.GetBaseException().Message}", error)
             : null;
 
     private static MySqlSslMode ReadMode(MySqlOptions options, bool isMariaDb)

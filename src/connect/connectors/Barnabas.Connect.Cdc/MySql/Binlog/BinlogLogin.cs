@@ -40,7 +40,7 @@ internal sealed class BinlogLogin(MySqlUrl url, TimeProvider time)
         {
             socket.Dispose();
             if (error is AuthenticationException)
-                throw new IOException($"The TLS handshake failed: {error.Message}", error);
+                throw new IOException($"The TLS handshake failed: {error.GetBaseException().Message}", error);
             throw;
         }
     }
