@@ -173,6 +173,26 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
         Assert.Equal("a,b,c", string.Join(',', hook.Requests.Select(request => request.Body).Where(body => !body.Contains('!', StringComparison.Ordinal))));
     }
 
+    [Fact]
+    public async Task A_put_that_ends_with_several_records_that_cause_status_500_waits_for_a_later_record()
+    {
+        await using var hook = await HttpPeer.StartAsync(request => new(request.Body.Contains('!', StringComparison.Ordinal) ? 500 : 200, ""));
+        await StartAsync(hook.Url, this, ("batch.max.size", "1"));
+        for (var puts = 0; !_context!.IsReadAheadRequested; puts++)
+        {
+            Assert.InRange(puts, 0, 20);
+            await Assert.ThrowsAsync<RetriableException>(() => PutAsync("!1", "!2"));
+        }
+        Assert.Empty(_reported);
+
+        for (var puts = 0; await Xunit.Record.ExceptionAsync(() => PutAsync("!1", "!2", "a")) is { } error; puts++)
+        {
+            Assert.IsType<RetriableException>(error);
+            Assert.InRange(puts, 0, 20);
+        }
+        Assert.Equal(["!1", "!2"], _reported.Select(record => record.Value));
+    }
+
     [Theory]
     [InlineData(400, 1)]
     [InlineData(500, 2)]

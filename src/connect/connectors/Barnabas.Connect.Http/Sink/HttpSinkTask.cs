@@ -244,17 +244,22 @@ public sealed class HttpSinkTask : SinkTask
             return;
         }
 
-        if (probes.Count == 0 && !_followsSuccess && !_config!.Values.IsGiven("max.retries"))
+        // For the last record of a batch, the success just before it suffices.
+        if (probes.Count == 0 && _followsSuccess)
+        {
+            await ReportAsync(suspect.Record, error);
+            return;
+        }
+
+        // The few later records may all be invalid too.
+        if (probes.Count < MaxProbes && !_config!.Values.IsGiven("max.retries"))
         {
             _parts.Push(part with { Error = null, IsRetried = true });
             (_context!.IsReadAheadRequested, _context.RetryDelay) = (true, _endpoint!.Delays.After(++_waits, null));
             throw new RetriableException($"{error.Message} (only a later record can show whether this one is the cause)", error);
         }
 
-        // For the last record of a batch, the success just before it suffices.
-        if (probes.Count > 0 || !_followsSuccess)
-            throw NotTolerated(error);
-        await ReportAsync(suspect.Record, error);
+        throw NotTolerated(error);
     }
 
     // Returns null if the server accepted the request.
