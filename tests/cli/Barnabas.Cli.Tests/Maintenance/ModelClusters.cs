@@ -9,7 +9,7 @@ internal static class ModelClusters
 {
     public static void ForEachSeed(Action<Random> check)
     {
-        foreach (var seed in TestSeeds.Range(150))
+        foreach (var seed in TestSeeds.Range(150, 756421080))
         {
             if (Record.Exception(() => check(new Random(seed))) is { } failure)
                 Assert.Fail($"BARNABAS_SEED={seed}: {failure}");

@@ -42,12 +42,15 @@ internal sealed class LiveAccess
         {
             ResourceType.Topic => _onResources.Contains(acl),
             ResourceType.Group => _onResources.Contains(acl) || Names(acl, _users),
-            ResourceType.TransactionalId => Names(acl, _writers) || Closes(acl) || _transactionalIds.Exists(live => Covers(live, acl) || Covers(acl, live)),
-            _ => Names(acl, _users) || Closes(acl),
+            ResourceType.TransactionalId => Names(acl, _writers)
+                || ClosesOrOpens(acl)
+                || _transactionalIds.Exists(live => Covers(live, acl) || Covers(acl, live)),
+            _ => Names(acl, _users) || ClosesOrOpens(acl),
         };
 
-    // The first rule of an open resource denies it to all other principals.
-    private bool Closes(AclBinding acl) => _target.IsOpen(acl.ResourceType, acl.ResourceName) != false;
+    // The first rule of an open resource denies it to all other principals, and the removal of its last rule allows it to them.
+    private bool ClosesOrOpens(AclBinding acl) =>
+        _target.IsOpen(acl.ResourceType, acl.ResourceName) != false || (_target.AllowsWithoutAcls != false && _target.Acls.Contains(acl));
 
     private static bool Covers(AclBinding acl, AclBinding other) =>
         acl.PatternType == PatternType.Prefixed
