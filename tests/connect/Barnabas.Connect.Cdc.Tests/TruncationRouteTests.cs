@@ -30,7 +30,7 @@ public sealed class TruncationRouteTests(Servers servers)
         await using var source = await StartAsync(database, settings);
         await source.ReadAsync(topic, 1);
 
-        await database.QueryAsync("truncate t; insert into t values (3)");
+        await database.QueryAsync("begin; truncate t; insert into t values (3); commit");
         var records = await source.ReadAsync(topic, settings.Contains("skipped", StringComparison.Ordinal) ? 3 : 4);
 
         await source.WaitUntilAsync("the report ends", () => source.Status?.Tasks.GetValueOrDefault(0) is { Trace: null });

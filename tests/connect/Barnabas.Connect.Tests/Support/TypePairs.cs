@@ -89,21 +89,25 @@ internal sealed partial class TypePairs(Func<string, Task> execute, Func<string[
         while (true)
         {
             string? error;
+            var isRetriable = false;
             try
             {
                 error = await put(row);
             }
             catch (RetriableException wait)
             {
-                error = wait.Message;
+                (error, isRetriable) = (wait.Message, true);
             }
-            if (error is null || !errors.Add(error))
-                return error;
+            if (error is null)
+                return null;
+            if (!errors.Add(error))
+                return $"{error} (repeated after: {string.Join(" | ", errors)})";
             if (error.Split("copy the table again: ") is [_, var statements])
                 await execute(statements);
             else if (mayReject && error.Contains("the type of the column v0", StringComparison.Ordinal))
                 await execute(toText);
-            else
+            // The first write can use the cached types of the previous table. As in a worker, a retry reads them again.
+            else if (!isRetriable)
                 return error;
         }
     }
