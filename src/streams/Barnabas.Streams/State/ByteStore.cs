@@ -112,6 +112,13 @@ internal sealed class ByteStore : IDisposable
             Entries.Remove(key);
     }
 
+    /// <summary>Removes an expired entry without writing to the changelog. Unlike a deletion, this never advances the store's time.</summary>
+    public void RemoveIfExpired(ReadOnlySpan<byte> key)
+    {
+        if (IsOver(key))
+            Entries.Remove(key);
+    }
+
     /// <summary>Returns the windows of one record key in an inclusive range of windowed keys, in time order.</summary>
     public IReadOnlyList<Entry> Windows(byte[] from, byte[] to) =>
         _segments!.Windows(from, to) is var found && HidesExpired && found.Count > 0 ? [.. found.Where(entry => !IsOver(entry.Key))] : found;

@@ -286,7 +286,7 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
                 olds.Enqueue(old);
             // Do not log or forward the deletion of a row that did not exist or had expired.
             if (ChangeListener is not null && !change.Value.HasValue && old is null)
-                bytes.Restore(change.KeySpan, default, change.Received);
+                bytes.RemoveIfExpired(change.KeySpan);
             else
                 Write(change.Key, change.Value, change.Timestamp, change.Received);
         }
