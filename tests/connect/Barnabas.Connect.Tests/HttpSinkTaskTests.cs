@@ -174,6 +174,33 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_record_after_several_that_cause_status_500_is_sent_once()
+    {
+        await using var hook = await HttpPeer.StartAsync(request => new(request.Body.Contains('!', StringComparison.Ordinal) ? 500 : 200, ""));
+        await StartAsync(hook.Url, this, ("max.retries", "0"), ("batch.max.size", "1"));
+        await PutAsync("!1", "!2", "!3", "a", "b");
+        Assert.Equal(["!1", "!2", "!3"], _reported.Select(record => record.Value));
+        Assert.Equal(["a", "b"], hook.Requests.Select(request => request.Body).Where(body => !body.Contains('!', StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_valid_record_that_failed_as_a_probe_is_delivered_and_the_order_is_restored()
+    {
+        var (requests, accepted) = (0, new List<string>());
+        await using var hook = await HttpPeer.StartAsync(request =>
+        {
+            if (++requests <= 2 || request.Body == "!1")
+                return new(500, "");
+            accepted.Add(request.Body);
+            return new(200, "");
+        });
+        await StartAsync(hook.Url, this, ("max.retries", "0"), ("batch.max.size", "1"));
+        await PutAsync("!1", "a", "b");
+        Assert.Equal(["!1"], _reported.Select(record => record.Value));
+        Assert.Equal(["b", "a", "b"], accepted);
+    }
+
+    [Fact]
     public async Task A_put_that_ends_with_several_records_that_cause_status_500_waits_for_a_later_record()
     {
         await using var hook = await HttpPeer.StartAsync(request => new(request.Body.Contains('!', StringComparison.Ordinal) ? 500 : 200, ""));

@@ -277,7 +277,7 @@ public sealed class HttpConformanceTests
                 UnresponsiveConfig = endpoint => new Settings { ["http.api.url"] = $"http://{endpoint}/", ["retry.backoff.ms"] = "100" },
                 ChecksOutage = true,
                 InvalidValue = "invalid",
-                Seeds = TestSeeds.Range(1),
+                Seeds = TestSeeds.Range(1, 756419695),
             }
         );
     }

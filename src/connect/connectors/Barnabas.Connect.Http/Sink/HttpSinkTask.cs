@@ -131,7 +131,14 @@ public sealed class HttpSinkTask : SinkTask
         {
             if (part.Items.Count == 0)
                 continue;
-            await (part.Error is null ? SendAsync(part, cancellationToken) : ProbeAsync(part, part.Error, cancellationToken));
+            await (
+                part switch
+                {
+                    { Error: { } error } => ProbeAsync(part, error, cancellationToken),
+                    { AcceptedProbe: { } probe } => RecheckAsync(part.Items, probe, cancellationToken),
+                    _ => SendAsync(part, cancellationToken),
+                }
+            );
             if (_parts.Count > 0 && IsTimeSliceOver)
                 return false;
         }
@@ -176,7 +183,7 @@ public sealed class HttpSinkTask : SinkTask
         }
 
         var cause = _config!.CauseOf(failure.Status);
-        var reason = $"{Redirects.DisplayUrl(items[0].Url)} did not accept {items.Count} record(s): {failure.Message} ({Describe(items)})";
+        var reason = ReasonFor(items, failure);
         var waits = cause == FailureCause.Endpoint && _endpoint!.WaitsFor(failure);
         if (waits || (failure.IsRetriable && _attempt < _endpoint!.Retries && (!part.IsRetried || cause == FailureCause.Endpoint)))
         {
@@ -239,8 +246,7 @@ public sealed class HttpSinkTask : SinkTask
             if (_config!.CauseOf(failure.Status) == FailureCause.Endpoint)
                 throw NotTolerated(error);
             await ReportAsync(suspect.Record, error);
-            if (part.FailedProbes == 0)
-                Accept([probe]);
+            RecheckOrAccept(probes[..part.FailedProbes], probe);
             return;
         }
 
@@ -260,6 +266,30 @@ public sealed class HttpSinkTask : SinkTask
         }
 
         throw NotTolerated(error);
+    }
+
+    // The accepted probe is sent again in its turn only if a record before it can still be delivered.
+    private void RecheckOrAccept(List<Item> failedProbes, Item acceptedProbe)
+    {
+        if (failedProbes.Count > 0)
+            _parts.Push(new Part(failedProbes, IsRetried: true, AcceptedProbe: acceptedProbe));
+        else
+            Accept([acceptedProbe]);
+    }
+
+    // Like the suspect, a failed probe is reported if it fails again. Otherwise the remaining records are sent in their turn.
+    private async Task RecheckAsync(List<Item> failedProbes, Item acceptedProbe, CancellationToken cancellationToken)
+    {
+        var first = failedProbes[..1];
+        if (await TrySendAsync(first, cancellationToken) is not { } failure)
+        {
+            Accept(first);
+        }
+        else if (_config!.CauseOf(failure.Status) != FailureCause.Endpoint)
+        {
+            await ReportAsync(first[0].Record, new ConnectException(ReasonFor(first, failure), failure));
+            RecheckOrAccept(failedProbes[1..], acceptedProbe);
+        }
     }
 
     // Returns null if the server accepted the request.
@@ -299,6 +329,9 @@ public sealed class HttpSinkTask : SinkTask
     private static ConnectException NotTolerated(ConnectException error) =>
         new($"{error.Message} (errors.tolerance does not apply, because nothing shows that a record is the cause; see skip.on.status.codes)", error);
 
+    private static string ReasonFor(List<Item> items, HttpFailureException failure) =>
+        $"{Redirects.DisplayUrl(items[0].Url)} did not accept {items.Count} record(s): {failure.Message} ({Describe(items)})";
+
     private static string Named(SinkRecord record) => $"The record at {LocationOf(record)}";
 
     private static string Describe(List<Item> items) =>
@@ -310,5 +343,6 @@ public sealed class HttpSinkTask : SinkTask
     private sealed record Item(SinkRecord Record, Uri Url, byte[]? Value);
 
     // The records of one request. IsRetried: they belong to a batch that has used up its retries. Error: its only record failed, and probes follow.
-    private sealed record Part(List<Item> Items, bool IsRetried, ConnectException? Error = null, int FailedProbes = 0);
+    // AcceptedProbe: the records are the probes that failed before it, and are sent one at a time.
+    private sealed record Part(List<Item> Items, bool IsRetried, ConnectException? Error = null, int FailedProbes = 0, Item? AcceptedProbe = null);
 }
