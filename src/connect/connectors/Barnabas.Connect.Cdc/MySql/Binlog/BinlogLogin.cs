@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using Barnabas.Connect.Jdbc.Dialects;
@@ -39,8 +38,8 @@ internal sealed class BinlogLogin(MySqlUrl url, TimeProvider time)
         catch (Exception error)
         {
             socket.Dispose();
-            if (error is AuthenticationException)
-                throw new IOException($"The TLS handshake failed: {error.GetBaseException().Message}", error);
+            if (MySqlTls.ExplainHandshakeFailure(error) is { } explained)
+                throw explained;
             throw;
         }
     }
