@@ -104,6 +104,19 @@ public sealed class DaylightSavingTests(MySqlServer server)
     }
 
     [Theory]
+    [InlineData("Test/Berlin", 1, "tables=", "query=select date(ts) as day from t")]
+    [InlineData("Test/Berlin", 1, "table.types=table,view")]
+    [InlineData("Test/Berlin", 0)]
+    [InlineData("+09:00", 0, "tables=", "query=select date(ts) as day from t")]
+    public async Task A_source_that_reads_a_query_or_views_warns_once_if_the_zone_has_daylight_saving_time(string zone, int warnings, params string[] settings)
+    {
+        var database = await server.CreateDatabaseAsync($"{Berlin}; create table t (ts timestamp not null); insert into t values (now())");
+        await using var source = await TestSource.StartAsync(database, [.. settings, $"connection.sessionVariables=timestamp={Transition},time_zone='{zone}'"]);
+        await source.ReadAsync(2);
+        Assert.Equal(warnings, source.Log.Warnings.Count(message => message.Contains($"SECOND, '+00:00', '{zone}')", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("Europe/Berlin", "2024-03-31 02:30", "2024-03-31 01:30")]
     [InlineData("Europe/Berlin", "2024-10-27 02:30", "2024-10-27 01:30")]
     [InlineData("Europe/Berlin", "2024-10-27 01:30", "2024-10-26 23:30")]

@@ -3,7 +3,6 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Source;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Connect.Jdbc.Tests.Support;
 
@@ -13,6 +12,8 @@ internal sealed class TestSource : IAsyncDisposable
     private readonly JdbcSourceTask _task = new();
 
     public List<SourceRecord> Records { get; } = [];
+
+    public RecordingLogger Log { get; } = new();
 
     /// <summary>The warning in the task's status, or null.</summary>
     public string? Warning { get; private set; }
@@ -28,7 +29,7 @@ internal sealed class TestSource : IAsyncDisposable
             TaskNumber = 0,
             Offsets = new OneOffset(offset),
             Time = TimeProvider.System,
-            Logger = NullLogger.Instance,
+            Logger = source.Log,
             Warns = warning => source.Warning = warning,
         };
         string[] defaults = ["connection.attempts=1", "mode=bulk", "topic.prefix=p", "poll.interval.ms=10", $"tables={database.Name}.t"];

@@ -32,6 +32,9 @@ public interface ISourceDialect
     internal async Task<DateTime> DelayedNowAsync(DbConnection connection, TimeSpan delay, CancellationToken cancellationToken) =>
         await NowAsync(connection, cancellationToken) - delay;
 
+    /// <summary>Returns a warning if the expressions in a query or view can have other results than in the user's own session; otherwise null.</summary>
+    internal Task<string?> CheckExpressionsAsync(DbConnection connection, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
     /// <summary>Returns the time in a column of the current row, or null for SQL NULL.</summary>
     string? TimeOf(DbDataReader reader, int column);
 

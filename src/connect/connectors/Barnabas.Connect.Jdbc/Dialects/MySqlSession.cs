@@ -74,6 +74,18 @@ internal sealed record MySqlSession(DateTime UtcNow, TimeSpan Offset, long MaxPa
         return RefreshAsync(connection, $"SET time_zone = @barnabas_time_zone; {advance}; {FixOffset}", cancellationToken);
     }
 
+    /// <summary>Returns the name of the session's original time zone if its UTC offset has changed within the last year; otherwise null.</summary>
+    public static async Task<string?> FindChangingZoneAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        await using var command = connection.CreateCommand();
+        command.CommandText = """
+            SELECT IF(COUNT(DISTINCT TIMESTAMPDIFF(SECOND, instant, CONVERT_TZ(instant, '+00:00', @barnabas_time_zone))) > 1,
+                CAST(@barnabas_time_zone AS CHAR), NULL)
+            FROM (SELECT UTC_TIMESTAMP() AS instant UNION SELECT UTC_TIMESTAMP() - INTERVAL 4 MONTH UNION SELECT UTC_TIMESTAMP() - INTERVAL 8 MONTH) samples
+            """;
+        return await command.ExecuteScalarAsync(cancellationToken) as string;
+    }
+
     public static async Task ExecuteAsync(DbConnection connection, string statement, CancellationToken cancellationToken)
     {
         await using var command = connection.CreateCommand();

@@ -115,6 +115,13 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
         return session.UtcNow - delay;
     }
 
+    async Task<string?> ISourceDialect.CheckExpressionsAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        await MySqlSession.FindChangingZoneAsync(connection, cancellationToken) is { } name
+            ? $"The time zone {name} has daylight saving time, but the session uses its current UTC offset. If a query or view applies a function such as "
+                + "DATE(ts) to a TIMESTAMP, the result is an hour off for rows of the other season. Replace ts with "
+                + $"CONVERT_TZ('1970-01-01' + INTERVAL UNIX_TIMESTAMP(ts) SECOND, '+00:00', '{name}')."
+            : null;
+
     public string? TimeOf(DbDataReader reader, int column) =>
         reader.GetValue(column) switch
         {
