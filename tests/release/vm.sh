@@ -15,7 +15,7 @@ if ! command -v qemu-system-x86_64 > /dev/null; then
   apt-get update -qq
   apt-get install -y -qq --no-install-recommends qemu-system-x86 qemu-utils mmdebstrap e2fsprogs
 fi
-if ! command -v kubelet > /dev/null; then
+if ! { command -v kubelet && command -v coredns; } > /dev/null; then
   micromamba create -y -q -p "$work/tools" -c conda-forge kubernetes-server kubernetes-node kubernetes-client kubernetes-helm etcd coredns
   PATH=$work/tools/bin:$PATH
 fi
