@@ -26,7 +26,7 @@ public sealed class TieredTopicValidationTests
             ResourceConfigValidation.Validate(new(ConfigResourceType.Topic, "readings"), configs, new Dictionary<string, string>(), node)
         );
 
-        Assert.Contains("disabled in the controller", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Tiered Storage functionality is disabled in the broker's controller", error.Message, StringComparison.Ordinal);
         Assert.Contains("Set barnabas.tiered.storage on every controller and broker; node 7 lacks it", error.Message, StringComparison.Ordinal);
     }
 }

@@ -176,7 +176,8 @@ internal static class ResourceConfigValidation
         }
         if (!node.GetBoolean(RemoteStorageSystem) && node.GetString("barnabas.tiered.storage").Length == 0)
         {
-            var role = node.IsBroker ? "broker" : "controller";
+            // Apache Kafka's message always says "disabled in the broker", and its tests match that text.
+            var role = node.IsBroker ? "broker" : "broker's controller";
             throw new ConfigException(
                 $"Tiered Storage functionality is disabled in the {role}. Topic cannot be configured with remote log storage. "
                     + $"Set barnabas.tiered.storage on every controller and broker; node {node.NodeId} lacks it."
