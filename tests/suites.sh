@@ -36,7 +36,7 @@ mkdir -p "$out"
 [ -s "$out/results.txt" ] || { tail -20 "$out/run.log" >&2; exit 1; }
 
 # What Apache Kafka passes, in the classes and methods asked for.
-nodes='[0-9]+ [0-9]+'; [ -z "$one" ] || nodes='1 1'
+nodes='[0-9]+ [0-9]+( apart)?'; [ -z "$one" ] || nodes='1 1'
 sed -nE "s/ $nodes\$//p" "$suites/baseline/nodes.txt" > "$work/asked"
 sed -n 's/^PASS \([^ ]*\) .*/\1/p' "$out/results.txt" | sort -u > "$work/passed"
 grep -oE '`[A-Za-z]+Test(\.[A-Za-z0-9]+)?`' "$root/docs/reference/deviations.md" | tr -d '`' | sort -u > "$work/named"
