@@ -144,10 +144,13 @@ internal sealed class SegmentScan(FileWindow file, int size, long baseOffset, lo
 
     // The checksum does not cover the base offset. After a gap, the batch must not overlap the next one, unless that one leaves it no offsets and is corrupt.
     private bool IsInOrder(ScannedBatch batch) =>
-        batch.BaseOffset == NextOffset
-        || !TryReadHeader(batch.Position + batch.Size, out var next, out _, out _)
-        || next.BaseOffset > batch.LastOffset
-        || next.BaseOffset <= NextOffset + batch.LastOffset - batch.BaseOffset;
+        (_damagePosition is null || SegmentDamage.CanFollowDamage(batch.BaseOffset))
+        && (
+            batch.BaseOffset == NextOffset
+            || !TryReadHeader(batch.Position + batch.Size, out var next, out _, out _)
+            || next.BaseOffset > batch.LastOffset
+            || next.BaseOffset <= NextOffset + batch.LastOffset - batch.BaseOffset
+        );
 
     // Nor does it cover the leader epoch. The checkpoint can be wrong too, so a neighbor's agreement suffices.
     private bool HasExpectedEpoch(ScannedBatch batch) =>

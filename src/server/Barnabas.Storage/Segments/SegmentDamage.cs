@@ -64,6 +64,9 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
         return null;
     }
 
+    /// <summary>Whether a batch after damaged bytes can have a base offset. No batch precedes offset 0, so zeros have overwritten that value.</summary>
+    public static bool CanFollowDamage(long baseOffset) => baseOffset > 0;
+
     /// <summary>Returns a new name for a file that keeps the bytes of a segment from a position.</summary>
     public static string UnusedPath(IDisk disk, LogSegment segment, int position)
     {
@@ -94,6 +97,7 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
     // The damage can extend into the base offset, which the checksum does not cover. The offsets of one segment are never that far apart.
     private static bool IsPlausible(BatchHeader header, int bytesLeft, long minOffset) =>
         header.IsWellFormed(bytesLeft)
+        && CanFollowDamage(header.BaseOffset)
         && header.BaseOffset >= minOffset
         && header.BaseOffset - minOffset <= int.MaxValue
         && header.RecordCount >= 0

@@ -139,6 +139,17 @@ public sealed class ScrubberTests : IDisposable
         Assert.Equal((failsDirectory, failsDirectory ? 0 : 1), (log.LogDirectory.IsOffline, replica.Damage.Count));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(19)]
+    public void A_batch_whose_base_offset_was_zeroed_with_the_batches_before_it_is_damaged(int offset)
+    {
+        _replica.Disk.Overwrite(PathOf(0), 0, new byte[(offset * BatchBytes) + sizeof(long)]);
+        _replica.Scrub();
+        var range = Assert.Single(Assert.Single(_replica.Damage).Ranges);
+        Assert.Equal((0L, offset + 1L), (range.FromOffset, range.ToOffset));
+    }
+
     [Fact]
     public void Batches_larger_than_the_read_buffer_are_verified_and_found_after_damage()
     {

@@ -123,7 +123,7 @@ public sealed class TransactionModelTests
     [Fact]
     public void Skipping_corrupt_batches_reports_each_record_whose_outcome_it_changes()
     {
-        foreach (var seed in TestSeeds.Range(Seeds))
+        foreach (var seed in TestSeeds.Range(Seeds, 724103670))
         {
             using var model = new Model(seed);
             var (path, size) = model.StopOnlyCopy(isClean: model.Random.Next(2) == 0);
