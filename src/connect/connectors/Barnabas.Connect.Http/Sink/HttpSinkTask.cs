@@ -111,7 +111,7 @@ public sealed class HttpSinkTask : SinkTask
 
             if (batch is [var first, ..] && (first.Url != item.Url || first.Value is null || item.Value is null || batch.Count >= maxSize))
             {
-                _parts.Push(new Part(batch, IsRetried: false));
+                _parts.Push(new Batch(batch, IsRetried: false));
                 if (!await SendPartsAsync(cancellationToken) || IsTimeSliceOver)
                     return false;
                 batch = [];
@@ -120,7 +120,7 @@ public sealed class HttpSinkTask : SinkTask
             batch.Add(item);
         }
 
-        _parts.Push(new Part(batch, IsRetried: false));
+        _parts.Push(new Batch(batch, IsRetried: false));
         return await SendPartsAsync(cancellationToken);
     }
 
@@ -134,9 +134,9 @@ public sealed class HttpSinkTask : SinkTask
             await (
                 part switch
                 {
-                    { Error: { } error } => ProbeAsync(part, error, cancellationToken),
-                    { AcceptedProbe: { } probe } => RecheckAsync(part.Items, probe, cancellationToken),
-                    _ => SendAsync(part, cancellationToken),
+                    Batch batch => SendAsync(batch, cancellationToken),
+                    Probing probing => ProbeAsync(probing, cancellationToken),
+                    Recheck recheck => RecheckAsync(recheck, null, cancellationToken),
                 }
             );
             if (_parts.Count > 0 && IsTimeSliceOver)
@@ -170,7 +170,7 @@ public sealed class HttpSinkTask : SinkTask
         }
     }
 
-    private async Task SendAsync(Part part, CancellationToken cancellationToken)
+    private async Task SendAsync(Batch part, CancellationToken cancellationToken)
     {
         var items = part.Items;
         items.RemoveAll(item => IsDone(item.Record));
@@ -202,8 +202,8 @@ public sealed class HttpSinkTask : SinkTask
         _attempt = 0;
         if (items.Count > 1)
         {
-            _parts.Push(new Part(items[(items.Count / 2)..], part.IsRetried || failure.IsRetriable));
-            _parts.Push(new Part(items[..(items.Count / 2)], part.IsRetried || failure.IsRetriable));
+            _parts.Push(new Batch(items[(items.Count / 2)..], part.IsRetried || failure.IsRetriable));
+            _parts.Push(new Batch(items[..(items.Count / 2)], part.IsRetried || failure.IsRetriable));
         }
         else if (cause == FailureCause.Record)
         {
@@ -211,14 +211,14 @@ public sealed class HttpSinkTask : SinkTask
         }
         else
         {
-            _parts.Push(part with { Error = error });
+            _parts.Push(new Probing(items, error, FailedProbes: 0));
         }
     }
 
     // Distinguishes an invalid record from an outage: the record is reported only if it fails again after the server has accepted a later one.
-    private async Task ProbeAsync(Part part, ConnectException error, CancellationToken cancellationToken)
+    private async Task ProbeAsync(Probing part, CancellationToken cancellationToken)
     {
-        var suspect = part.Items[0];
+        var (suspect, error) = (part.Items[0], part.Error);
         var probes = Enumerable
             .Range(0, _records.Count)
             .SkipWhile(index => IdOf(_records[index]) != IdOf(suspect.Record))
@@ -231,22 +231,9 @@ public sealed class HttpSinkTask : SinkTask
         if (probes.ElementAtOrDefault(part.FailedProbes) is { } probe)
         {
             if (await TrySendAsync([probe], cancellationToken) is not null)
-            {
                 _parts.Push(part with { FailedProbes = part.FailedProbes + 1 });
-                return;
-            }
-
-            if (await TrySendAsync([suspect], cancellationToken) is not { } failure)
-            {
-                // The outage has just ended. The probe is sent again in its turn, which restores the order.
-                Accept([suspect]);
-                return;
-            }
-
-            if (_config!.CauseOf(failure.Status) == FailureCause.Endpoint)
-                throw NotTolerated(error);
-            await ReportAsync(suspect.Record, error);
-            RecheckOrAccept(probes[..part.FailedProbes], probe);
+            else
+                await RecheckAsync(new Recheck([suspect, .. probes[..part.FailedProbes]], probe), error, cancellationToken);
             return;
         }
 
@@ -260,7 +247,7 @@ public sealed class HttpSinkTask : SinkTask
         // The few later records may all be invalid too.
         if (probes.Count < MaxProbes && !_config!.Values.IsGiven("max.retries"))
         {
-            _parts.Push(part with { Error = null, IsRetried = true });
+            _parts.Push(new Batch(part.Items, IsRetried: true));
             (_context!.IsReadAheadRequested, _context.RetryDelay) = (true, _endpoint!.Delays.After(++_waits, null));
             throw new RetriableException($"{error.Message} (only a later record can show whether this one is the cause)", error);
         }
@@ -268,27 +255,26 @@ public sealed class HttpSinkTask : SinkTask
         throw NotTolerated(error);
     }
 
-    // The accepted probe is sent again in its turn only if a record before it can still be delivered.
-    private void RecheckOrAccept(List<Item> failedProbes, Item acceptedProbe)
+    // Sends the first record again, and reports it if it fails again. It has a final error if it has used up its retries, unlike a failed probe.
+    private async Task RecheckAsync(Recheck part, ConnectException? finalError, CancellationToken cancellationToken)
     {
-        if (failedProbes.Count > 0)
-            _parts.Push(new Part(failedProbes, IsRetried: true, AcceptedProbe: acceptedProbe));
-        else
-            Accept([acceptedProbe]);
-    }
-
-    // Like the suspect, a failed probe is reported if it fails again. Otherwise the remaining records are sent in their turn.
-    private async Task RecheckAsync(List<Item> failedProbes, Item acceptedProbe, CancellationToken cancellationToken)
-    {
-        var first = failedProbes[..1];
+        var first = part.Items[..1];
         if (await TrySendAsync(first, cancellationToken) is not { } failure)
         {
+            // The outage has just ended. The probes are sent again in their turn, which restores the order.
             Accept(first);
         }
         else if (_config!.CauseOf(failure.Status) != FailureCause.Endpoint)
         {
-            await ReportAsync(first[0].Record, new ConnectException(ReasonFor(first, failure), failure));
-            RecheckOrAccept(failedProbes[1..], acceptedProbe);
+            await ReportAsync(first[0].Record, finalError ?? new ConnectException(ReasonFor(first, failure), failure));
+            if (part.Items.Count > 1)
+                _parts.Push(part with { Items = part.Items[1..] });
+            else
+                Accept([part.AcceptedProbe]);
+        }
+        else if (finalError is not null)
+        {
+            throw NotTolerated(finalError);
         }
     }
 
@@ -342,7 +328,14 @@ public sealed class HttpSinkTask : SinkTask
     // A record that is ready to be sent. A null value is sent as a DELETE.
     private sealed record Item(SinkRecord Record, Uri Url, byte[]? Value);
 
-    // The records of one request. IsRetried: they belong to a batch that has used up its retries. Error: its only record failed, and probes follow.
-    // AcceptedProbe: the records are the probes that failed before it, and are sent one at a time.
-    private sealed record Part(List<Item> Items, bool IsRetried, ConnectException? Error = null, int FailedProbes = 0, Item? AcceptedProbe = null);
+    private closed record Part(List<Item> Items);
+
+    // The records of one request. IsRetried: they belong to a batch that has used up its retries.
+    private sealed record Batch(List<Item> Items, bool IsRetried) : Part(Items);
+
+    // A single record that failed. Later records are sent until the server accepts one.
+    private sealed record Probing(List<Item> Items, ConnectException Error, int FailedProbes) : Part(Items);
+
+    // The records that failed before the server accepted a later one. They are sent again one at a time.
+    private sealed record Recheck(List<Item> Items, Item AcceptedProbe) : Part(Items);
 }
