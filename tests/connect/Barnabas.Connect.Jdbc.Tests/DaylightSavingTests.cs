@@ -110,8 +110,13 @@ public sealed class DaylightSavingTests(MySqlServer server)
     [InlineData("+09:00", 0, "tables=", "query=select date(ts) as day from t")]
     public async Task A_source_that_reads_a_query_or_views_warns_once_if_the_zone_has_daylight_saving_time(string zone, int warnings, params string[] settings)
     {
-        var database = await server.CreateDatabaseAsync($"{Berlin}; create table t (ts timestamp not null); insert into t values (now())");
-        await using var source = await TestSource.StartAsync(database, [.. settings, $"connection.sessionVariables=timestamp={Transition},time_zone='{zone}'"]);
+        var database = await server.CreateDatabaseAsync(
+            $"{Berlin}; create table t (ts timestamp not null); insert into t values (now()); create view v as select date(ts) as day from t"
+        );
+        await using var source = await TestSource.StartAsync(
+            database,
+            [$"tables={database.Name}.t,{database.Name}.v", .. settings, $"connection.sessionVariables=timestamp={Transition},time_zone='{zone}'"]
+        );
         await source.ReadAsync(2);
         Assert.Equal(warnings, source.Log.Warnings.Count(message => message.Contains($"SECOND, '+00:00', '{zone}')", StringComparison.Ordinal)));
     }

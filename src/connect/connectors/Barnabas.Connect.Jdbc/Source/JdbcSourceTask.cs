@@ -19,6 +19,7 @@ public sealed class JdbcSourceTask : SourceTask
     private Task<List<SourceRecord>>? _prefetch;
     private CancellationTokenSource? _prefetchCancellation;
     private volatile bool _isCancelledByPause;
+    private bool _needsExpressionCheck;
     private JdbcSourceConfig? _config;
     private Connections? _connections;
     private DbConnection? _connection;
@@ -42,6 +43,7 @@ public sealed class JdbcSourceTask : SourceTask
         _config = new JdbcSourceConfig(configs);
         _dialect = DialectCatalog.Create(_config.Values, isQuoting: true, Dialects);
         _connections = new Connections(_dialect, _config.Values, _time, context.Logger) { WaitsFor = context.WaitsFor };
+        _needsExpressionCheck = _config.Query.Length > 0 || _config.Values.GetList("table.types").Contains("VIEW", StringComparer.OrdinalIgnoreCase);
         await MakeQueriesAsync(cancellationToken);
         if (_queries.Exists(query => query.StartsNow))
             await ChooseStartOffsetsAsync(cancellationToken);
@@ -195,6 +197,9 @@ public sealed class JdbcSourceTask : SourceTask
         async Task<bool> ReadAsync(DbConnection connection)
         {
             await Task.Yield();
+            if (_needsExpressionCheck && await _dialect!.Source.CheckExpressionsAsync(connection, cancellationToken) is { } warning)
+                JdbcLogMessages.MayComputeWrongValues(_context!.Logger, warning);
+            _needsExpressionCheck = false;
             if (!query.IsOpen)
                 await query.OpenAsync(connection, cancellationToken);
             return await query.ReadAsync(records, most, cancellationToken);

@@ -253,9 +253,6 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             _new.RequireValues(_columns);
         foreach (var reason in _new.FindGaps(config, _columns, isTable: table is not null).Where(_warnings.Add))
             JdbcLogMessages.MayMissRows(context.Logger, Name, reason);
-        var mayHaveExpressions = table is null || config.Values.GetList("table.types").Contains("VIEW", StringComparer.OrdinalIgnoreCase);
-        if (mayHaveExpressions && await dialect.Source.CheckExpressionsAsync(connection, cancellationToken) is { } warning && _warnings.Add(warning))
-            JdbcLogMessages.MayComputeWrongValues(context.Logger, Name, warning);
         if (_new.HasTime && _position.Time is null && _last is null && config.InitialTime is { } initial and not JdbcSourceConfig.Now)
             StartAt(dialect.Source.TimeOf(DateTime.UnixEpoch.AddMilliseconds(initial)));
         return true;
