@@ -22,19 +22,7 @@ jobs:
 
   # No test builds the archives for Arm, macOS and Windows.
   release:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    container:
-      image: debian:12
-      options: --privileged --init
-    steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-      - uses: ./.github/actions/setup
-        with:
-          peers: "false"
-      - run: tools/release/setup.sh
-      - run: tools/release.sh
+    uses: ./.github/workflows/build.yml
 
   stage:
     strategy:
