@@ -3,6 +3,7 @@ using Barnabas.Metadata.Bootstrap;
 using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Publishing;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Raft;
 using Barnabas.Raft.Driver;
 using Barnabas.Raft.Log;
@@ -155,6 +156,9 @@ public sealed class MetadataNode : IAsyncDisposable
         return VoterSet.Of(config.QuorumVoters.Select(v => new Voter(new ReplicaKey(v.Id, Uuid.Zero), [new VoterEndpoint(listener, v.Host, v.Port)], 0, 0)));
     }
 
+    // No controller is active while a failed one leads the quorum, and its node can take long to stop. The driver logs its own failure.
+    private async Task ResignAfterFailureAsync() => await Raft.ResignAsync().Ended();
+
     private async Task<Exception> FirstFailureAsync()
     {
         List<Task> parts = [Raft.Completion, Loader.Completion];
@@ -164,7 +168,10 @@ public sealed class MetadataNode : IAsyncDisposable
         {
             var ended = await Task.WhenAny(parts);
             if (ended.Exception is { } failure)
+            {
+                _ = ResignAfterFailureAsync();
                 return failure.InnerException ?? failure;
+            }
             parts.Remove(ended);
         }
         // All components shut down normally, so this task never completes.

@@ -79,6 +79,17 @@ public sealed class ReplicaAllocationFailureTests
         _scenario.Await(() => failed.IsCompleted || hasExited, seconds: 5);
     }
 
+    [Fact]
+    public void Another_controller_becomes_active_before_the_node_of_a_failed_one_has_stopped()
+    {
+        var failed = _scenario.Cluster.Controller;
+        FailurePoint.InjectIn(_scenario.Cluster.Nodes.Single(node => node.Id == failed).Process, step => FailIf(step == "controller.append.scheduled"));
+
+        _ = _scenario.StartAdmin(admin => admin.CreateTopicsAsync([new Client.Admin.NewTopic { Name = "words" }]));
+
+        _scenario.Await(() => _scenario.Cluster.Nodes.Any(node => node.Id != failed && node.Core!.Quorum.Controller!.IsActive), seconds: 1);
+    }
+
     private static void FailIf(bool condition)
     {
 #pragma warning disable CA2201 // Simulates the runtime.
