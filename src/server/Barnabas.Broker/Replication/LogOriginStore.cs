@@ -62,9 +62,11 @@ internal sealed class LogOriginStore
         List<(UnifiedLog, Action)> changes = [];
         foreach (var (id, registration, state) in replicas)
         {
-            if (state.Directory is null || _logs.GetLog(new(id.Topic, id.Partition)) is not { } log || log.TopicId != id.TopicId)
+            if (state is { Directory: null, WasIntact: false } || _logs.GetLog(new(id.Topic, id.Partition)) is not { } log || log.TopicId != id.TopicId)
                 continue;
-            var needed = StoredOrigin.Of(id.TopicId, registration, _localId, state.Origin, log.LogEndOffset);
+            var needed = state.WasIntact
+                ? StoredOrigin.OfClosedLog(id.TopicId, registration, _localId, log.LogEndOffset)
+                : StoredOrigin.Of(id.TopicId, registration, _localId, state.Origin, log.LogEndOffset);
             if (needed is null ? _files.ContainsKey(id) : needed != _files.GetValueOrDefault(id))
                 changes.Add((log, () => Write(id, LogOriginFile.PathOf(log), needed)));
         }

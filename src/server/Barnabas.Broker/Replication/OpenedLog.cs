@@ -55,7 +55,10 @@ internal sealed record OpenedLog(PartitionRegistration Registration, int LocalId
         }
     }
 
-    private bool MayHaveLostRecords => EmptiedOrigin is not null || (IsInAssignedDirectory ? HadRecords : Assigned != DirectoryId.Unassigned);
+    /// <summary>Whether this log was already empty when the last ISR member took it offline.</summary>
+    private bool WasEmptyInIsr => CurrentOrigin == LogOrigin.Original && Registration.Isr.Contains(LocalId);
+
+    private bool MayHaveLostRecords => EmptiedOrigin is not null || (IsInAssignedDirectory || WasEmptyInIsr ? HadRecords : Assigned != DirectoryId.Unassigned);
 
     /// <summary>Whether these files are the ones that held the replica's records.</summary>
     private bool IsSameLog

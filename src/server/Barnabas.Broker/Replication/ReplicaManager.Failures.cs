@@ -96,8 +96,8 @@ internal sealed partial class ReplicaManager
         _offline[topicPartition] = offline;
         // Whether a replica without disk space can be spared is decided by DiskFullHandler.
         var id = IdOf(topicPartition, offline.TopicId);
-        var reasons = offline.Cause == OfflineCause.DiskFull ? assignments.StateOf(id).Reasons & Ineligibility.DiskFull : Ineligibility.Offline;
-        assignments.Reset(id, new ReplicaState(null, reasons));
+        var state = assignments.StateOf(id);
+        assignments.Reset(id, state.Closed(offline.Cause == OfflineCause.DiskFull ? state.Reasons & Ineligibility.DiskFull : Ineligibility.Offline));
         Stop(topicPartition);
         if (!offline.IsSuspended)
             return;

@@ -41,6 +41,9 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
     /// <summary>The origin of the log, which <see cref="LogOriginStore"/> persists.</summary>
     public LogOrigin Origin { get; init; }
 
+    /// <summary>Whether the replica is offline, and its log was not emptied when it was last open.</summary>
+    public bool WasIntact { get; init; }
+
     /// <summary>Whether the replica could lead if no other log were more complete.</summary>
     public bool IsHealthy => !Has(~Ineligibility.Behind);
 
@@ -72,6 +75,9 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         var hasCaughtUp = IsEmptied && areAllLogsEmpty && !isBehind;
         return hasCaughtUp ? state.With(Ineligibility.Emptied, false) with { Origin = LogOrigin.Original } : state;
     }
+
+    /// <summary>Returns the state after the log has been closed.</summary>
+    public ReplicaState Closed(Ineligibility reasons) => new(null, reasons) { WasIntact = Directory is null ? WasIntact : !IsEmptied };
 
     /// <summary>Returns the state after a move has completed or failed, with the log in the given directory.</summary>
     public ReplicaState InDirectory(Uuid directory) => new(directory, directory == Directory ? Reasons : Reasons & ~Ineligibility.DiskFull) { Origin = Origin };

@@ -28,6 +28,15 @@ internal sealed record StoredOrigin(Uuid TopicId, int LeaderEpoch, long EndOffse
         return isNeeded && registration.Replicas.Length > 1 ? new(topicId, registration.LeaderEpoch, endOffset, origin) : null;
     }
 
+    /// <summary>
+    /// Returns the entry that the intact log of an offline replica needs, or null. Without the ELR feature, only the last ISR member can be elected, and its
+    /// empty log would look like a replacement because it has reported itself as lost.
+    /// </summary>
+    public static StoredOrigin? OfClosedLog(Uuid topicId, PartitionRegistration registration, int localId, long endOffset) =>
+        endOffset == 0 && registration is { HasLeader: false, Replicas.Length: > 1 } && registration.Isr.Contains(localId)
+            ? new(topicId, registration.LeaderEpoch, endOffset, LogOrigin.Original)
+            : null;
+
     /// <summary>Parses the topic ID, leader epoch, end offset and origin. Returns null if a field is malformed.</summary>
     public static StoredOrigin? Parse(string topicId, string leaderEpoch, string endOffset, string origin) =>
         Uuid.TryParse(topicId, out var id)

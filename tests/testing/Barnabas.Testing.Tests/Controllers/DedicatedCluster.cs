@@ -146,7 +146,7 @@ internal sealed class DedicatedCluster
 
     public long EndOffset(int id) => _members[id].Broker!.Replicas.Find(Orders)!.Log.LogEndOffset;
 
-    public void Produce(int count)
+    public void Produce(int count, Acks acks = Acks.All)
     {
         var process = _world.NewProcess("producer");
         var loggers = new WorldLoggers(_world, process);
@@ -157,7 +157,12 @@ internal sealed class DedicatedCluster
             Random = _world.NewRandom(),
             LoggerFactory = loggers,
         };
-        var options = new ProducerOptions { BootstrapServers = [$"node-{Partition.Leader}:9092"] };
+        var options = new ProducerOptions
+        {
+            BootstrapServers = [$"node-{Partition.Leader}:9092"],
+            Acks = acks,
+            EnableIdempotence = acks == Acks.All,
+        };
         Await(
             process.RunAsync(async () =>
             {

@@ -1,5 +1,7 @@
+using Barnabas.Client.Producer;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using static Barnabas.Testing.Tests.Controllers.LostRecordsTests;
 
@@ -128,6 +130,35 @@ public sealed class LogOriginTests
         cluster.Start(1, 3);
 
         AssertRecovers(cluster, leader: 2, endOffset: 5);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Without_ELR_the_last_ISR_member_is_elected_after_a_failure_that_took_its_empty_log_offline(bool restarts)
+    {
+        var cluster = new DedicatedCluster(2).Begin();
+        cluster.SetFeature("eligible.leader.replicas.version", 0, isDowngrade: true);
+        cluster.Network.Cut(cluster[1].Machine, cluster[2].Machine);
+        cluster.Produce(1, Acks.Leader);
+        FailurePoint.InjectIn(cluster[2].Process!, step =>
+        {
+            if (step == "replica.role.change")
+                throw new InsufficientMemoryException();
+        });
+        cluster.Kill(1);
+        cluster.RunUntil(() => cluster.Partition.Directory(2) == DirectoryId.Lost);
+        cluster.Network.Heal();
+        cluster.Start(1);
+
+        FailurePoint.InjectIn(cluster[2].Process!, null);
+        if (restarts)
+        {
+            KillInTurn(cluster, 2);
+            cluster.Start(2);
+        }
+
+        AssertRecovers(cluster, leader: 2, endOffset: 0);
     }
 
     /// <summary>Broker 1 leads with 5 records. Broker 2 runs on a new disk, and cannot reach it.</summary>
