@@ -68,7 +68,6 @@ public sealed class HostedServiceTests
     public async Task Failures_without_a_delivery_handler_and_messages_dropped_by_Dispose_are_logged()
     {
         await using var broker = await Brokers.StartAsync();
-        Scenarios.Create(broker.BootstrapServers, ("orders", 1));
         var logged = new ConcurrentQueue<LogMessage>();
         using (
             var producer = new ProducerBuilder<Null, string>(Parse($"bootstrap.servers={broker.BootstrapServers} linger.ms=200000"))
@@ -88,7 +87,9 @@ public sealed class HostedServiceTests
                 producer.Produce("compacted", new() { Value = "no key" });
             producer.Flush(Token);
             Assert.StartsWith("Failed to deliver 1 records to compacted (InvalidRecord)", Assert.Single(logged, IsFailure).Message);
-            producer.Produce("orders", new() { Value = "lingering" });
+            // A closing producer does not linger, so a running broker could still acknowledge the message.
+            await broker.DisposeAsync();
+            producer.Produce("compacted", new() { Value = "undelivered" });
         }
 
         Assert.StartsWith("Failed to deliver 99 records", logged.Last(IsFailure).Message);
