@@ -3,7 +3,6 @@ using Barnabas.Metadata.Bootstrap;
 using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Publishing;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 using Barnabas.Raft;
 using Barnabas.Raft.Driver;
 using Barnabas.Raft.Log;
@@ -156,9 +155,6 @@ public sealed class MetadataNode : IAsyncDisposable
         return VoterSet.Of(config.QuorumVoters.Select(v => new Voter(new ReplicaKey(v.Id, Uuid.Zero), [new VoterEndpoint(listener, v.Host, v.Port)], 0, 0)));
     }
 
-    // No controller is active while a failed one leads the quorum, and its node can take long to stop. The driver logs its own failure.
-    private async Task ResignAfterFailureAsync() => await Raft.ResignAsync().Ended();
-
     private async Task<Exception> FirstFailureAsync()
     {
         List<Task> parts = [Raft.Completion, Loader.Completion];
@@ -169,7 +165,8 @@ public sealed class MetadataNode : IAsyncDisposable
             var ended = await Task.WhenAny(parts);
             if (ended.Exception is { } failure)
             {
-                _ = ResignAfterFailureAsync();
+                // No controller is active while a failed one leads the quorum, and its node can take long to stop. The driver logs its own failure.
+                _ = Raft.ResignAsync();
                 return failure.InnerException ?? failure;
             }
             parts.Remove(ended);
