@@ -20,6 +20,8 @@ public sealed class DebeziumEventTests(Servers servers)
         ("\"ts6\":9223372036825200,", "\"ts6\":253402300799999,"),
         ("{\"type\":\"boolean\",\"optional\":true,\"field\":\"urgent\"}", "{\"type\":\"int16\",\"optional\":true,\"field\":\"urgent\"}"),
         ("\"urgent\":true", "\"urgent\":1"),
+        // Debezium leaves this field unset, so its default converter writes the field's default.
+        ("\"snapshot\":null", "\"snapshot\":\"false\""),
     ];
 
     [Theory]

@@ -17,7 +17,7 @@ public sealed class ChangeEventSinkTests(MySqlServer server)
     [InlineData("time.ZonedTimestamp", "1970-01-01T00:00:01Z", "1970-01-01T00:00:01Z")]
     [InlineData("time.ZonedTimestamp", "infinity", "infinity")]
     [InlineData(null, 0, "0")]
-    public async Task A_default_fills_existing_rows_and_nulls_unless_it_represents_a_function(string? type, object defaultValue, string expected)
+    public async Task A_default_fills_existing_rows_unless_it_represents_a_function_and_a_null_stays_null(string? type, object defaultValue, string expected)
     {
         var database = await server.CreateDatabaseAsync("create table t (id int); insert into t values (1)");
         var builder = SchemaBuilder.OfType(
@@ -28,7 +28,7 @@ public sealed class ChangeEventSinkTests(MySqlServer server)
         var schema = (type is null ? builder : builder.Named("io.debezium." + type)).Optional().Default(defaultValue).Build();
         await using var sink = await StartAsync(database, "auto.evolve=true");
         await sink.PutAsync(Row(("id", Schema.Int32, 2), ("added", schema, null)));
-        Assert.Equal([expected, expected], await database.QueryAsync("select added from t"));
+        Assert.Equal([expected, "NULL"], await database.QueryAsync("select added from t order by id"));
     }
 
     [Fact]

@@ -295,7 +295,7 @@ public sealed class SinkModelTests
     {
         var text = SchemaBuilder.OfType(SchemaType.String).Default("new");
         var schema = SchemaBuilder.Struct().Field("_id", text.Build()).Field("v", text.Optional().Build()).Build();
-        Assert.Equal("upsert {'_id': 'new'} {'_id': 'new', 'v': null}", Describe(Ids + "ProvidedInValueStrategy", null, new Struct(schema)));
+        Assert.Equal("upsert {'_id': 'new'} {'_id': 'new', 'v': null}", Describe(Ids + "ProvidedInValueStrategy", null, new Struct(schema).Put("v", null)));
     }
 
     private static List<PendingWrite> Build(string settings, object? key, object? value)

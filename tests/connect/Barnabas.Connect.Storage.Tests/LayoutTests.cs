@@ -61,7 +61,7 @@ public sealed class LayoutTests
         var text = SchemaBuilder.OfType(SchemaType.String).Default("new");
         var schema = SchemaBuilder.Struct().Field("required", text.Build()).Field("v", text.Optional().Build()).Build();
         var task = await TaskDriver.StartAsync(_store, ["flush.size=1", "partitioner.class=FieldPartitioner", "partition.field.name=v"]);
-        await task.PutValuesAsync([new Struct(schema)]);
+        await task.PutValuesAsync([new Struct(schema).Put("v", null)]);
         var file = Assert.Single(_store.DataFiles);
         Assert.Contains("/v=__HIVE_DEFAULT_PARTITION__/", file);
         Assert.Equal("""{"required":"new","v":null}""", System.Text.Encoding.UTF8.GetString(_store.Files[file]).TrimEnd());

@@ -63,7 +63,7 @@ public sealed partial class DocumentationTests
         "io.confluent.connect.jdbc.JdbcSinkConnector",
         "connection.url connection.user connection.password connection.attempts=3 connection.backoff.ms=10000 dialect.name insert.mode=insert "
             + "batch.size=3000 delete.enabled=false table.name.format=${topic} pk.mode=none pk.fields fields.whitelist auto.create=false "
-            + "auto.evolve=false quote.sql.identifiers=ALWAYS max.retries=10 retry.backoff.ms=3000 db.timezone=UTC replace.null.with.default=true"
+            + "auto.evolve=false quote.sql.identifiers=ALWAYS max.retries=10 retry.backoff.ms=3000 db.timezone=UTC replace.null.with.default"
     )]
     [InlineData(
         "io.confluent.connect.mqtt.MqttSourceConnector",

@@ -19,6 +19,9 @@ public sealed class GoldenTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "golden");
 
+    // Where a default differs from Kafka's, a key that is set must still have Kafka's meaning.
+    private static readonly Dictionary<string, string> KafkaDefaults = new() { ["replace.null.with.default"] = "true", ["decimal.format"] = "BASE64" };
+
     public static TheoryData<string, string> Cases()
     {
         var cases = System.IO.File.ReadLines(Path.Combine(Folder, "cases.txt")).Where(line => line.Length > 0 && line[0] != '#');
@@ -104,7 +107,7 @@ public sealed class GoldenTests
         var converter = Converter(new() { ["schemas.enable"] = hasSchemas ? "true" : "false" });
         var value = converter.ToConnectData("t", ConnectHeaders.Empty, Bytes(input));
         var transformation = TransformationCatalog.Create("org.apache.kafka.connect.transforms." + name)!;
-        transformation.Configure(settings.Where(pair => pair.Key != "no.schemas").ToDictionary());
+        transformation.Configure(WithKafkaDefaults(settings));
         var result = transformation.Apply(
             new SinkRecord
             {
@@ -149,9 +152,12 @@ public sealed class GoldenTests
     private static JsonConverter Converter(Dictionary<string, string> settings)
     {
         var converter = new JsonConverter();
-        converter.Configure(settings, isKey: false);
+        converter.Configure(WithKafkaDefaults(settings), isKey: false);
         return converter;
     }
+
+    private static Dictionary<string, string> WithKafkaDefaults(Dictionary<string, string> settings) =>
+        settings.UnionBy(KafkaDefaults, pair => pair.Key).Where(pair => pair.Key != "no.schemas").ToDictionary();
 
     private static byte[]? Bytes(string text) => text == "<null>" ? null : Encoding.UTF8.GetBytes(text);
 

@@ -160,8 +160,7 @@ public sealed class JdbcSinkTableTests(PostgreSql server)
             ("auto.evolve", "true"),
             ("pk.mode", "record_value"),
             ("pk.fields", "id"),
-            ("db.timezone", "America/New_York"),
-            ("replace.null.with.default", "false")
+            ("db.timezone", "America/New_York")
         );
         var noon = new DateTime(2024, 7, 4, 12, 0, 0, DateTimeKind.Utc);
         var word = SchemaBuilder.OfType(SchemaType.String).Optional().Default("it's").Build();

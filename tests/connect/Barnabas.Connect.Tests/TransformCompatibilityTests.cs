@@ -26,14 +26,6 @@ public sealed class TransformCompatibilityTests
             Apply(new TimestampConverter(RecordPart.Value), value, ("target.type", target), ("format", "yyyy-MM-dd"));
     }
 
-    [Fact]
-    public void Flatten_keeps_the_null_of_an_optional_field_that_has_a_default()
-    {
-        var row = new Struct(SchemaBuilder.Struct().Field("v", SchemaBuilder.OfType(SchemaType.String).Optional().Default("new").Build()).Build());
-        var flat = (Struct)Apply(new Flatten(RecordPart.Value), row)!;
-        Assert.Null(flat.GetWithoutDefault(Assert.Single(flat.Schema.Fields)));
-    }
-
     private static object? Apply(ITransformation transform, object value, params (string Key, string Value)[] settings)
     {
         transform.Configure(settings.ToDictionary());

@@ -21,7 +21,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     private Schema? _configuredSchema;
     private int _cacheSize;
     private bool _isDecimalFormatGiven;
-    private JsonValues _values = new(false, true);
+    private JsonValues _values = new(false, false);
 
     /// <summary>The configuration definition.</summary>
     public static ConfigDef Definition { get; } = new ConfigDef().DefineTable(typeof(JsonConverter).Assembly, "json-converter.txt");

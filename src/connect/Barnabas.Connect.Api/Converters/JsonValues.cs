@@ -9,7 +9,7 @@ namespace Barnabas.Connect.Converters;
 
 /// <summary>Reads and writes values for the JSON converter, with or without a schema.</summary>
 /// <param name="isDecimalNumeric">Whether decimals are numbers rather than base64 of their bytes.</param>
-/// <param name="replacesNull">Whether a null becomes its schema's default.</param>
+/// <param name="replacesNull">Whether a null becomes its schema's default, as a missing value always does.</param>
 /// <param name="roundsNumbers">Whether a schemaless number with too many digits for a double is rounded instead of read as a decimal.</param>
 [Experimental(Experiments.ConnectorHooks)]
 public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool roundsNumbers = true)
@@ -28,9 +28,6 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
     /// <summary>Resets the count of the values that have been read.</summary>
     internal void BeginRecord() => _values = 0;
 
-    /// <summary>Whether a required field without a value is written with its default even if nulls are not replaced.</summary>
-    public bool FillsRequiredFields { get; init; }
-
     /// <summary>Writes a value, whose schema may be null.</summary>
     /// <exception cref="DataException">The value does not match the schema.</exception>
     public void Write(JsonText json, Schema? schema, object? value)
@@ -39,7 +36,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
         {
             if (schema is null || schema.IsOptional && (schema.DefaultValue is null || !replacesNull))
                 json.Null();
-            else if (schema.DefaultValue is { } standard && (replacesNull || FillsRequiredFields))
+            else if (schema.DefaultValue is { } standard)
                 Write(json, schema, standard);
             else
                 throw new DataException("Conversion error: null value for field that is required and has no default value");
@@ -60,7 +57,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
             return json.ValueKind == JsonValueKind.Undefined ? null : _schemaless.Read(JsonMarshal.GetRawUtf8Value(json), AlreadyParsed);
         if (json.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined)
         {
-            if (schema.DefaultValue is not null && replacesNull)
+            if (schema.DefaultValue is not null && (replacesNull || json.ValueKind == JsonValueKind.Undefined))
                 return schema.DefaultValue;
             return schema.IsOptional
                 ? null
@@ -175,7 +172,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
         {
             json.RawName(entry.Quoted);
             // The most common values need no further validation.
-            switch (replacesNull ? structure.Get(entry.Field) : structure.GetWithoutDefault(entry.Field))
+            switch (structure.Get(entry.Field, replacesNull))
             {
                 case string text when entry.PlainType == SchemaType.String:
                     json.Text(text);

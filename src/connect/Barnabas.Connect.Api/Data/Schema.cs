@@ -24,6 +24,7 @@ public sealed class Schema : IEquatable<Schema>
         Parameters = builder.Parameters is { } parameters ? new Dictionary<string, string>(parameters) : NoParameters;
         Fields = [.. builder.Fields];
         RequiredFields = Fields.Count == 0 ? [] : [.. builder.Fields.Where(field => field.Schema is { IsOptional: false, DefaultValue: null })];
+        OptionalFieldsWithDefault = Fields.Count == 0 ? [] : [.. builder.Fields.Where(field => field.Schema is { IsOptional: true, DefaultValue: not null })];
         KeySchema = builder.KeySchema;
         ValueSchema = builder.ValueSchema;
         Precision = builder.Precision;
@@ -128,6 +129,9 @@ public sealed class Schema : IEquatable<Schema>
 
     /// <summary>The fields that are not optional and have no default.</summary>
     internal Field[] RequiredFields { get; }
+
+    /// <summary>The fields in which a null differs from a missing value.</summary>
+    internal Field[] OptionalFieldsWithDefault { get; }
 
     /// <summary>How the type was chosen. It does not affect equality.</summary>
     [Experimental(Experiments.ConnectorHooks)]

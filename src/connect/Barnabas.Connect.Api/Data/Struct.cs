@@ -6,6 +6,9 @@ namespace Barnabas.Connect.Data;
 /// <summary>The field values of a struct. Not thread-safe while it is being populated.</summary>
 public sealed class Struct : IEquatable<Struct>
 {
+    // Marks an optional field that has a default and was never set, to distinguish it from one that was set to null.
+    private static readonly object Unset = new();
+
     // The struct of a union has one value but may have many fields, so its array is created only if needed.
     private readonly int _branch;
     private readonly object? _branchValue;
@@ -20,6 +23,8 @@ public sealed class Struct : IEquatable<Struct>
             throw new DataException("Not a struct schema: " + schema);
         Schema = schema;
         _values = new object?[schema.Fields.Count];
+        foreach (var field in schema.OptionalFieldsWithDefault)
+            _values[field.Index] = Unset;
     }
 
     /// <summary>Takes ownership of values that are known to match the schema's fields.</summary>
@@ -36,19 +41,24 @@ public sealed class Struct : IEquatable<Struct>
     /// <summary>An identity that is the same for all unchanged results of <see cref="Share"/>; null for other structs.</summary>
     internal object? SharedValues => _isShared ? _values : null;
 
-    /// <summary>Gets a field's value, or its default if the field is unset.</summary>
+    /// <summary>Gets a field's value, or its default if the field is unset. An optional field that was set to null stays null.</summary>
     /// <exception cref="DataException">There is no such field.</exception>
     public object? Get(string name) => Get(Lookup(name));
 
-    /// <summary>Gets a field's value, or its default if the field is unset.</summary>
-    public object? Get(Field field) => At(field.Index) ?? field.Schema.DefaultValue;
+    /// <summary>Gets a field's value, or its default if the field is unset. An optional field that was set to null stays null.</summary>
+    public object? Get(Field field) =>
+        Stored(field.Index) is var value && (value == Unset || (value is null && !field.Schema.IsOptional)) ? field.Schema.DefaultValue : value;
+
+    /// <summary>Gets a field's value under the setting <c>replace.null.with.default</c>.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public object? Get(Field field, bool replacesNull) => replacesNull ? At(field.Index) ?? field.Schema.DefaultValue : Get(field);
 
     /// <summary>Gets a field's value, or null if the field is unset.</summary>
     public object? GetWithoutDefault(Field field) => At(field.Index);
 
     /// <summary>Gets a field's value. Only a required field gets its default, because the converter decides whether an optional field's null is kept.</summary>
     [Experimental(Experiments.ConnectorHooks)]
-    public object? GetKeepingNull(Field field) => field.Schema.IsOptional ? GetWithoutDefault(field) : Get(field);
+    public object? GetKeepingNull(Field field) => Get(field);
 
     /// <summary>Sets a field.</summary>
     /// <exception cref="DataException">The field does not exist, or the value does not match its schema.</exception>
@@ -114,7 +124,9 @@ public sealed class Struct : IEquatable<Struct>
         return new(Schema, _values) { _isShared = true };
     }
 
-    private object? At(int index) =>
+    private object? At(int index) => Stored(index) is var value && value != Unset ? value : null;
+
+    private object? Stored(int index) =>
         _values is { } values ? values[index]
         : index == _branch ? _branchValue
         : null;

@@ -63,7 +63,7 @@ public static class ValueJson
                 foreach (var field in structure.Schema.Fields)
                 {
                     json.WritePropertyName(field.Name);
-                    Write(json, structure.GetKeepingNull(field), field.Schema);
+                    Write(json, structure.Get(field), field.Schema);
                 }
 
                 json.WriteEndObject();

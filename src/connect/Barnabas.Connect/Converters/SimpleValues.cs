@@ -334,7 +334,7 @@ internal static class SimpleValues
                 AppendEntries(text, map);
                 break;
             case Struct fields:
-                AppendEntries(text, fields.Schema.Fields.Select(field => KeyValuePair.Create((object)field.Name, fields.GetKeepingNull(field))));
+                AppendEntries(text, fields.Schema.Fields.Select(field => KeyValuePair.Create((object)field.Name, fields.Get(field))));
                 break;
             case IReadOnlyList<object?> list:
                 text.Append('[');

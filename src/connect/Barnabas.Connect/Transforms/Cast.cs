@@ -80,7 +80,7 @@ public sealed class Cast(RecordPart part) : ITransformation
         var changed = new Struct(target);
         foreach (var field in old.Schema.Fields)
         {
-            var from = _replacesNull ? old.Get(field) : old.GetWithoutDefault(field);
+            var from = old.Get(field, _replacesNull);
             changed.Put(field.Name, ChangedField(field.Name, from, field.Schema));
         }
 

@@ -25,7 +25,7 @@ internal sealed class FieldPath
     public static ConnectKey ReplaceNullKey { get; } =
         new("replace.null.with.default", ConfigType.Boolean)
         {
-            Default = "true",
+            Default = "false",
             Documentation = "Whether to replace a null field value with the field's default value.",
         };
 
@@ -60,7 +60,7 @@ internal sealed class FieldPath
         {
             if (value is not Struct parent || parent.Schema.Field(step) is not { } field)
                 return null;
-            value = replacesNull ? parent.Get(field) : parent.GetWithoutDefault(field);
+            value = parent.Get(field, replacesNull);
         }
 
         return value;

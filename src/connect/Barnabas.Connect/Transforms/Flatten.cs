@@ -37,7 +37,7 @@ public sealed class Flatten(RecordPart part) : ITransformation
 
         var target = _schemas.Get(schema, Flat);
         var result = new Struct(target);
-        Copy(RecordParts.RequireStruct(value, "flattening"), "", result);
+        Copy(schema, RecordParts.RequireStruct(value, "flattening"), "", result);
         return record.With(part, target, result);
     }
 
@@ -77,15 +77,16 @@ public sealed class Flatten(RecordPart part) : ITransformation
         }
     }
 
-    private void Copy(Struct from, string prefix, Struct to)
+    // The fields of a null struct are null, also if they have defaults.
+    private void Copy(Schema schema, Struct? from, string prefix, Struct to)
     {
-        foreach (var field in from.Schema.Fields)
+        foreach (var field in (from?.Schema ?? schema).Fields)
         {
             var name = Join(prefix, field.Name);
-            if (field.Schema.Type != SchemaType.Struct)
-                to.Put(name, from.GetKeepingNull(field));
-            else if (from.GetKeepingNull(field) is Struct nested)
-                Copy(nested, name, to);
+            if (field.Schema.Type == SchemaType.Struct)
+                Copy(field.Schema, from?.Get(field) as Struct, name, to);
+            else
+                to.Put(name, from?.Get(field));
         }
     }
 

@@ -80,7 +80,7 @@ public sealed class HeaderFrom(RecordPart part) : ITransformation
         for (var i = 0; i < _fields.Count; i++)
         {
             var field = schema.Field(_fields[i]) ?? throw new DataException($"Field {_fields[i]} does not exist in the schema {schema}");
-            headers = headers.Add(_headers[i], new SchemaAndValue(field.Schema, _replacesNull ? old.Get(field) : old.GetWithoutDefault(field)));
+            headers = headers.Add(_headers[i], new SchemaAndValue(field.Schema, old.Get(field, _replacesNull)));
         }
 
         if (!_isMove)
@@ -88,7 +88,7 @@ public sealed class HeaderFrom(RecordPart part) : ITransformation
         var target = _schemas.Get(schema, Without);
         var moved = new Struct(target);
         foreach (var field in target.Fields)
-            moved.Put(field, old.GetWithoutDefault(schema.Field(field.Name)!));
+            moved.Put(field, old.Get(schema.Field(field.Name)!));
         return record.With(part, target, moved) with { Headers = headers };
     }
 

@@ -74,7 +74,7 @@ public sealed class InsertField(RecordPart part) : ITransformation
         var target = _schemas.Get(schema, Extended);
         var changed = new Struct(target);
         foreach (var field in old.Schema.Fields)
-            changed.Put(field.Name, _replacesNull ? old.Get(field) : old.GetWithoutDefault(field));
+            changed.Put(field.Name, old.Get(field, _replacesNull));
         foreach (var insertion in _insertions)
             changed.Put(insertion.Name, insertion.Read(record));
         return record.With(part, target, changed);

@@ -59,7 +59,7 @@ public sealed class MaskField(RecordPart part) : ITransformation
         var masked = new Struct(structure.Schema);
         foreach (var field in structure.Schema.Fields)
         {
-            var old = _replacesNull ? structure.Get(field) : structure.GetWithoutDefault(field);
+            var old = structure.Get(field, _replacesNull);
             masked.Put(field, _fields.Contains(field.Name) ? Masked(field.Name, old) : old);
         }
 

@@ -65,7 +65,7 @@ public sealed class ReplaceField(RecordPart part) : ITransformation
         var changed = new Struct(target);
         foreach (var field in old.Schema.Fields)
             if (Keeps(field.Name))
-                changed.Put(Renamed(field.Name), _replacesNull ? old.Get(field) : old.GetWithoutDefault(field));
+                changed.Put(Renamed(field.Name), old.Get(field, _replacesNull));
         return record.With(part, target, changed);
     }
 

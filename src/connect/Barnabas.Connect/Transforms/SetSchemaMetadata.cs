@@ -61,7 +61,7 @@ public sealed class SetSchemaMetadata(RecordPart part) : ITransformation
             return record.With(part, target, value);
         var changed = new Struct(target);
         foreach (var field in old.Schema.Fields)
-            changed.Put(field.Name, _replacesNull ? old.Get(field) : old.GetWithoutDefault(field));
+            changed.Put(field.Name, old.Get(field, _replacesNull));
         return record.With(part, target, changed);
     }
 

@@ -100,7 +100,7 @@ public sealed class TimestampConverter(RecordPart part) : ITransformation
         var changed = new Struct(target);
         foreach (var field in structure.Schema.Fields)
         {
-            var old = _replacesNull ? structure.Get(field) : structure.GetWithoutDefault(field);
+            var old = structure.Get(field, _replacesNull);
             changed.Put(field.Name, field.Name == _field ? ConvertField(field.Schema, old) : old);
         }
 

@@ -46,7 +46,7 @@ public sealed class ValueToKey : ITransformation
         foreach (var field in schema.Fields)
         {
             var from = value.Schema.Field(field.Name)!;
-            key.Put(field, _replacesNull ? value.Get(from) : value.GetWithoutDefault(from));
+            key.Put(field, value.Get(from, _replacesNull));
         }
 
         return record with

@@ -58,7 +58,7 @@ internal static class CompatibleSchemas
             case (Struct source, SchemaType.Struct):
                 var projected = new Struct(target);
                 foreach (var field in source.Schema.Fields)
-                    projected.Put(field.Name, Project(source.GetWithoutDefault(field), target.Field(field.Name)?.Schema ?? field.Schema));
+                    projected.Put(field.Name, Project(source.Get(field), target.Field(field.Name)?.Schema ?? field.Schema));
                 return projected;
             case (IReadOnlyList<object?> items, SchemaType.Array):
                 return items.Select(item => Project(item, target.ValueSchema!)).ToList();

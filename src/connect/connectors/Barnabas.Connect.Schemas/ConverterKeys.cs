@@ -5,7 +5,7 @@ using Barnabas.SchemaRegistry;
 
 namespace Barnabas.Connect.Schemas;
 
-/// <summary>The settings that all schema registry converters have, with Confluent's names and defaults.</summary>
+/// <summary>The settings that all schema registry converters have, with Confluent's names.</summary>
 internal static class ConverterKeys
 {
     private const string Strategies = "TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy";
@@ -24,7 +24,7 @@ internal static class ConverterKeys
             .Flag("id.compatibility.strict", true, "Whether the schema of use.schema.id must be backward compatible with the record's schema.")
             .Add("key.subject.name.strategy", ConfigType.String, "TopicNameStrategy", $"The subject of keys: {Strategies}.")
             .Add("value.subject.name.strategy", ConfigType.String, "TopicNameStrategy", $"The subject of values: {Strategies}.")
-            .Flag("ignore.default.for.nullables", false, "Whether a null in an optional field stays null if the field has a default value.")
+            .Flag("ignore.default.for.nullables", true, "Whether a null in an optional field stays null if the field has a default value.")
             .Flag(
                 LossChecks.IgnoreUndeclaredKey,
                 false,

@@ -21,7 +21,7 @@ internal static class LossChecks
     {
         foreach (var field in undeclared)
         {
-            if ((replacesNull || !field.Schema.IsOptional ? record.Get(field) : record.GetWithoutDefault(field)) is not null)
+            if (record.Get(field, replacesNull) is not null)
                 throw Undeclared(field.Name);
         }
     }

@@ -45,9 +45,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
 
     protected ConfigValues Settings { get; private set; } = null!;
 
-    // A null that became a default would give a key the identity of another key.
-    protected bool ReplacesNullWithDefault =>
-        Settings.IsGiven("ignore.default.for.nullables") ? !Settings.GetBoolean("ignore.default.for.nullables") : !_selector.IsKey;
+    protected bool ReplacesNullWithDefault => !Settings.GetBoolean("ignore.default.for.nullables");
 
     protected bool IgnoresUndeclared => Settings.GetBoolean(LossChecks.IgnoreUndeclaredKey);
 

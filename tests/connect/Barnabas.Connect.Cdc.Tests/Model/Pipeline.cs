@@ -222,7 +222,6 @@ internal sealed partial class Pipeline
         {
             config[$"{part}.converter"] = "io.confluent.connect.avro.AvroConverter";
             config[$"{part}.converter.schema.registry.url"] = _platform.RegistryUrl;
-            config[$"{part}.converter.ignore.default.for.nullables"] = "true";
         }
     }
 
@@ -231,10 +230,7 @@ internal sealed partial class Pipeline
     private Task ConfigureSinkAsync() => ConfigureAsync(Sink, "sink", _sinkConfig);
 
     private Task ConfigureAsync(string connector, string example, Dictionary<string, string> overrides) =>
-        _platform.Worker.PutAsync(
-            connector,
-            [.. Guide.Example(example, overrides).Where(setting => !UsesAvro || setting.Key != "value.converter.replace.null.with.default")]
-        );
+        _platform.Worker.PutAsync(connector, [.. Guide.Example(example, overrides)]);
 
     private async Task RunAsync(List<string> statements)
     {

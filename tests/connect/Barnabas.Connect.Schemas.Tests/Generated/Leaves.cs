@@ -12,8 +12,8 @@ internal static class Leaves
 
     public static void AssertPreserved(SchemaAndValue written, SchemaAndValue read)
     {
-        var expected = Of("", written.Schema!, written.Value, appliesDefaults: false).ToDictionary();
-        var actual = Of("", read.Schema!, read.Value, appliesDefaults: true).ToDictionary();
+        var expected = Of("", written.Schema!, written.Value).ToDictionary();
+        var actual = Of("", read.Schema!, read.Value).ToDictionary();
         Assert.Equal(expected.Keys.Order(), actual.Keys.Order());
         foreach (var (path, leaf) in expected)
             Assert.True(AreEquivalent(leaf, actual[path]), $"{path}: wrote {leaf}, but read {actual[path]}");
@@ -37,14 +37,13 @@ internal static class Leaves
             _ => [json],
         };
 
-    // Sinks apply the defaults of the schema that they receive.
-    private static IEnumerable<(string Path, SchemaAndValue Leaf)> Of(string path, Schema schema, object? value, bool appliesDefaults) =>
-        (value ?? (appliesDefaults ? schema.DefaultValue : null)) switch
+    private static IEnumerable<(string Path, SchemaAndValue Leaf)> Of(string path, Schema schema, object? value) =>
+        value switch
         {
             null => [],
-            Struct record => schema.Fields.SelectMany(field => Of($"{path}.{field.Name}", field.Schema, record.GetWithoutDefault(field), appliesDefaults)),
-            IReadOnlyList<object?> items => items.SelectMany((item, index) => Of($"{path}[{index}]", schema.ValueSchema!, item, appliesDefaults)),
-            IReadOnlyDictionary<object, object?> map => map.SelectMany(entry => Of($"{path}[{entry.Key}]", schema.ValueSchema!, entry.Value, appliesDefaults)),
+            Struct record => schema.Fields.SelectMany(field => Of($"{path}.{field.Name}", field.Schema, record.Get(field))),
+            IReadOnlyList<object?> items => items.SelectMany((item, index) => Of($"{path}[{index}]", schema.ValueSchema!, item)),
+            IReadOnlyDictionary<object, object?> map => map.SelectMany(entry => Of($"{path}[{entry.Key}]", schema.ValueSchema!, entry.Value)),
             var leaf => [(path, new(schema, leaf))],
         };
 

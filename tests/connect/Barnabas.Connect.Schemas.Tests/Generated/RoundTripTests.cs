@@ -12,14 +12,12 @@ namespace Barnabas.Connect.Schemas.Tests.Generated;
 public abstract class RoundTripTests(string converterName, SchemaType type, params string[] settings) : ConverterTest(converterName, type)
 {
     private const int SeedCount = 60;
-    private const string KeepsNulls = "ignore.default.for.nullables=true";
 
     private readonly SchemaType _type = type;
 
-    private IConverter Own => field ??= Create([.. settings, KeepsNulls]);
+    private IConverter Own => field ??= Create(settings);
 
-    private IConverter Latest =>
-        field ??= Create([.. settings, KeepsNulls, "auto.register.schemas=false", "use.latest.version=true", "latest.compatibility.strict=false"]);
+    private IConverter Latest => field ??= Create([.. settings, "auto.register.schemas=false", "use.latest.version=true", "latest.compatibility.strict=false"]);
 
     [Fact]
     public Task A_Connect_value_survives_with_its_own_schema() =>

@@ -36,7 +36,7 @@ internal static class ChangeEvents
     {
         if (!Has(row, name))
             throw new DataException($"The row has no field {name}. Check {setting}.");
-        return row is Struct fields && fields.Schema.Field(name) is { } field ? new(field.Schema, fields.GetKeepingNull(field)) : WithSchema(Find(row, name));
+        return row is Struct fields && fields.Schema.Field(name) is { } field ? new(field.Schema, fields.Get(field)) : WithSchema(Find(row, name));
     }
 
     public static SchemaAndValue WithSchema(object? value) =>

@@ -26,7 +26,7 @@ internal sealed class ExtractNewRecordState : ITransformation
         .List("add.source.fields", "The older setting for fields of source to add.")
         .Flag("operation.header", false, "The older setting that adds the header __debezium-operation.")
         .Text("route.by.field", "", "The column whose value is the new topic.")
-        .Flag("replace.null.with.default", true, "Whether the rewrite modes replace nulls with the fields' defaults.")
+        .Flag("replace.null.with.default", false, "Whether the rewrite modes replace nulls with the fields' defaults.")
         .Flag(
             "keep.truncations",
             false,
@@ -125,8 +125,7 @@ internal sealed class ExtractNewRecordState : ITransformation
             select new Reference(parent, path[^1], prefix + (parts.Length > 1 ? parts[1] : string.Join('_', path))),
         ];
 
-    private string? RouteOf(object row) =>
-        Require(row, _routeField, "route.by.field") is var column ? (column.Value ?? column.Schema?.DefaultValue) as string : null;
+    private string? RouteOf(object row) => Require(row, _routeField, "route.by.field").Value as string;
 
     private object Extend(object row, object envelope, bool isDeleted) =>
         !Rewrites && _fields.Count == 0 ? row
@@ -148,7 +147,7 @@ internal sealed class ExtractNewRecordState : ITransformation
     {
         var extended = new Struct(SchemaFor(row.Schema, envelope.Schema));
         foreach (var field in row.Schema.Fields)
-            extended.Put(extended.Schema.Fields[field.Index], _replacesNull ? row.Get(field) : row.GetWithoutDefault(field));
+            extended.Put(extended.Schema.Fields[field.Index], row.Get(field, _replacesNull));
         if (Rewrites)
             extended.Put("__deleted", isDeleted ? "true" : "false");
         foreach (var added in _fields)

@@ -73,7 +73,7 @@ internal sealed class LogicalTableRouter(string keyField) : ITransformation
         var copy = new Struct(schema);
         foreach (var field in old.Schema.Fields)
         {
-            var (target, value) = (schema.Fields[field.Index], old.GetWithoutDefault(field));
+            var (target, value) = (schema.Fields[field.Index], old.Get(field));
             copy.Put(target, value is Struct nested && !nested.Schema.Equals(target.Schema) ? Copy(nested, target.Schema) : value);
         }
         return copy;

@@ -48,7 +48,7 @@ internal static class EventSchemas
     public static Struct Source(CdcConfig config, long micros, string? snapshot, string database, string? sequence, params ReadOnlySpan<object?> more) =>
         new(
             config.Kind.SourceSchema,
-            [BuiltInPlugins.Version, config.Kind.Name, config.Prefix, micros / 1000, snapshot, database, sequence, micros, micros * 1000, .. more]
+            [BuiltInPlugins.Version, config.Kind.Name, config.Prefix, micros / 1000, snapshot ?? "false", database, sequence, micros, micros * 1000, .. more]
         );
 
     public static long ToMicros(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;

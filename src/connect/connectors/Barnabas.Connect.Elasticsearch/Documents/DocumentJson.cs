@@ -24,7 +24,7 @@ internal readonly record struct DocumentJson(bool CompactsMaps, bool HasMapping)
         {
             // The converter has already decided whether the null of an optional field becomes its default.
             foreach (var field in fields.Schema.Fields)
-                yield return (field.Name, field.Schema, field.Schema.IsOptional ? fields.GetWithoutDefault(field) : fields.Get(field));
+                yield return (field.Name, field.Schema, fields.Get(field));
             yield break;
         }
 

@@ -36,7 +36,7 @@ internal static class PostgreSqlValues
             Struct duration when type == "interval" && ProtobufDuration.Matches(duration.Schema) => ProtobufDuration.IntervalText(duration),
             Struct structure when type == "hstore" => string.Join(
                 ',',
-                structure.Schema.Fields.Select(field => Pair(field.Name, structure.GetKeepingNull(field), field.Schema, zone))
+                structure.Schema.Fields.Select(field => Pair(field.Name, structure.Get(field), field.Schema, zone))
             ),
             IReadOnlyDictionary<object, object?> when type == "jsonb" && schema?.Name == AnyValue.NestedName => WithoutNul(ValueJson.Of(value, schema)),
             IReadOnlyList<object?> or IReadOnlyDictionary<object, object?> or Struct => ValueJson.Of(value, schema),

@@ -142,7 +142,7 @@ internal sealed class RowShape
         {
             OrderedDictionary<object, object?>? overflow = null;
             foreach (var field in unknown)
-                if (((Struct)record.Value!).GetKeepingNull(field) is { } value)
+                if (((Struct)record.Value!).Get(field) is { } value)
                     (overflow ??= [])[field.Name] = new SchemaAndValue(field.Schema, value);
             return overflow;
         };
@@ -150,8 +150,8 @@ internal sealed class RowShape
 
     private static Func<SinkRecord, object?> ReaderOf(Field field, bool replacesNull) =>
         replacesNull && !(field.Schema.IsOptional && DebeziumValues.HasPlaceholderDefault(field.Schema))
-            ? record => ((Struct)record.Value!).Get(field)
-            : record => ((Struct)record.Value!).GetWithoutDefault(field);
+            ? record => ((Struct)record.Value!).Get(field, replacesNull: true)
+            : record => ((Struct)record.Value!).Get(field);
 
     private static List<RowField> KeyFields(SinkRecord record, JdbcSinkConfig config)
     {

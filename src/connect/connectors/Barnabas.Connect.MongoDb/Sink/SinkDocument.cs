@@ -103,7 +103,7 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false,
             case Struct structure:
                 var fields = new BsonDocument();
                 foreach (var member in structure.Schema.Fields)
-                    fields[member.Name] = ToBson(structure.GetKeepingNull(member), member.Schema, depth + 1);
+                    fields[member.Name] = ToBson(structure.Get(member), member.Schema, depth + 1);
                 return fields;
             case IReadOnlyDictionary<object, object?> map:
                 var entries = new BsonDocument();

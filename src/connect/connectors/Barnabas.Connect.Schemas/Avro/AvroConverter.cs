@@ -38,7 +38,7 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
         schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, CreateDialect(details));
 
     protected override Schema? ConnectSchemaOf(ParsedSchema schema) =>
-        ((AvroSchema)schema).Root is var root && !SchemalessAvro.Matches(root) ? AvroToConnectSchema.Translate(root, null, Dialect, true) : null;
+        ((AvroSchema)schema).Root is var root && !SchemalessAvro.Matches(root) ? AvroToConnectSchema.Translate(root, null, Dialect) : null;
 
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {
@@ -62,7 +62,7 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
         var root = ((AvroSchema)schema).Root;
         if (SchemalessAvro.Matches(root))
             return payload => new(null, SchemalessAvro.Read(payload.Span));
-        var connect = AvroToConnectSchema.Translate(root, version, Dialect, ReplacesNullWithDefault);
+        var connect = AvroToConnectSchema.Translate(root, version, Dialect);
         if (root.Kind == AvroKind.Bytes)
             return payload => new(connect, AvroValueReader.FromBytes(payload.Span, connect));
         var replacesNull = ReplacesNullWithDefault;

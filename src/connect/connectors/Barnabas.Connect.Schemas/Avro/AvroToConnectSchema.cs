@@ -8,15 +8,15 @@ using static Barnabas.Connect.Schemas.Avro.ConfluentDialect;
 namespace Barnabas.Connect.Schemas.Avro;
 
 /// <summary>Translates one Avro schema to a Connect schema.</summary>
-internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replacesNull)
+internal sealed class AvroToConnectSchema(ConfluentDialect dialect)
 {
     private readonly HashSet<AvroType> _enclosing = new(ReferenceEqualityComparer.Instance);
     private readonly MappingBudget _budget = new();
 
     /// <exception cref="DataException">Connect cannot represent the schema.</exception>
-    public static Schema Translate(AvroType root, int? version, ConfluentDialect dialect, bool replacesNull)
+    public static Schema Translate(AvroType root, int? version, ConfluentDialect dialect)
     {
-        var builder = new AvroToConnectSchema(dialect, replacesNull).Translate(root);
+        var builder = new AvroToConnectSchema(dialect).Translate(root);
         return builder.OfVersion(builder.Version ?? version).Build();
     }
 
@@ -59,8 +59,7 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
             throw new DataException($"The Avro type {type.FullName} is recursive, which is not supported.");
         var builder = type.Kind == AvroKind.Union ? Union(type) : Annotate(Unannotated(type), type);
         _enclosing.Remove(type);
-        // Transformations and sinks replace a null with the default, so they see the null only if the schema has no default.
-        return !replacesNull && builder.IsOptional ? builder.Default(null) : builder;
+        return builder;
     }
 
     private SchemaBuilder Unannotated(AvroType type) =>
@@ -131,7 +130,7 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
     private Schema Field(AvroField field)
     {
         var builder = Translate(field.Type);
-        if (field.Default is not { } json || (!replacesNull && builder.IsOptional))
+        if (field.Default is not { } json)
             return builder.Build();
         _budget.AddJson(json);
         // Before Avro 1.12, only null is a valid default for this union. A mistyped one, such as "null" in quotes, must not replace the records' nulls.

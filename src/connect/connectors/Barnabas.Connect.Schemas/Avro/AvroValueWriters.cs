@@ -149,7 +149,7 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
             {
                 try
                 {
-                    write(writer, source is null ? null : ((Struct)value!).GetWithoutDefault(source));
+                    write(writer, source is null ? null : ((Struct)value!).Get(source));
                 }
                 catch (DataException error)
                 {

@@ -27,9 +27,6 @@ internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
     /// <summary>The value of a missing property. The Connect schema does not always have this default.</summary>
     public JsonElement? Default { get; init; }
 
-    /// <summary>Removes an optional field's default from the Connect schema, because <c>Struct.Get</c> would substitute it for an explicit null.</summary>
-    public JsonShape PreserveNull() => Schema is { IsOptional: true, DefaultValue: not null } ? Change(builder => builder.Default(null)) : this;
-
     public JsonShape WithoutDefault() => Change(builder => builder.Default(null)) with { Default = null };
 
     /// <summary>Replaces the fields of a struct or the branches of a union.</summary>

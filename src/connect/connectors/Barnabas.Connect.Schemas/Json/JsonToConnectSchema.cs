@@ -120,8 +120,8 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             keywords["connect.type"].AsText() == "map"
             && items.Properties().OrderBy(entry => entry.Name, StringComparer.Ordinal).ToList() is [("key", var key), ("value", var value)]
         )
-            return Map(Translate(key), ApplyNullPolicy(Translate(value)));
-        var item = ApplyNullPolicy(Translate(items));
+            return Map(Translate(key), Translate(value));
+        var item = Translate(items);
         return new(SchemaBuilder.Array(item.Schema).Build(), [item]);
     }
 
@@ -133,7 +133,7 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             return keywords.KindOf("additionalProperties") switch
             {
                 _ when keywords.KindOf("patternProperties") == JsonValueKind.Object => JsonShape.Untyped,
-                JsonValueKind.Object => Map(new(Schema.String, []), ApplyNullPolicy(Translate(keywords.Subschema("additionalProperties")))),
+                JsonValueKind.Object => Map(new(Schema.String, []), Translate(keywords.Subschema("additionalProperties"))),
                 JsonValueKind.False => new(SchemaBuilder.Struct().Build(), []),
                 _ => JsonShape.Untyped,
             };
@@ -145,14 +145,12 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
         {
             var isRequired = required.Contains(name);
             var shape = Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired };
-            parts.Add(ApplyNullPolicy(shape));
-            record.Field(name, parts[^1].Schema);
+            parts.Add(shape);
+            record.Field(name, shape.Schema);
         }
 
         return new(record.Build(), parts);
     }
-
-    private JsonShape ApplyNullPolicy(JsonShape shape) => options.ReplacesNull ? shape : shape.PreserveNull();
 
     private static JsonShape Annotate(JsonShape shape, JsonKeywords keywords) =>
         shape.Change(builder =>

@@ -33,7 +33,7 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
             case Struct record:
                 _json.BeginObject();
                 foreach (var field in record.Schema.Fields)
-                    WriteMember(field.Name, field.Schema, record.GetWithoutDefault(field), target);
+                    WriteMember(field.Name, field.Schema, record.Get(field), target);
                 _json.EndObject();
                 break;
             case IReadOnlyDictionary<object, object?> map when schema is not null:

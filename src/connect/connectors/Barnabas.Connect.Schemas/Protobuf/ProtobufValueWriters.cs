@@ -52,7 +52,7 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             {
                 try
                 {
-                    if (ValueOrDefault(field.Schema, ((Struct)row).GetWithoutDefault(field)) is { } value)
+                    if (((Struct)row).Get(field, replacesNull) is { } value)
                         write(message, value);
                     else if (rejectsNull)
                         throw NullNotPreserved();

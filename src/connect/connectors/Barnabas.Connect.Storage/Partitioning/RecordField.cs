@@ -92,10 +92,7 @@ internal sealed class RecordField(string name)
     private static (Schema? Schema, object? Value) Child((Schema? Schema, object? Value) parent, string child, bool keepsNull) =>
         parent.Value switch
         {
-            Struct structure when structure.Schema.Field(child) is { } field => (
-                field.Schema,
-                keepsNull ? structure.GetKeepingNull(field) : structure.Get(field)
-            ),
+            Struct structure when structure.Schema.Field(child) is { } field => (field.Schema, structure.Get(field, replacesNull: !keepsNull)),
             IReadOnlyDictionary<object, object?> map => (parent.Schema?.ValueSchema, map.GetValueOrDefault(child)),
             _ => (null, null),
         };

@@ -25,7 +25,7 @@ internal sealed class RowEncoder
     ];
 
     private readonly ArrayBufferWriter<byte> _row = new();
-    private readonly JsonValues _jsonValues = new(isDecimalNumeric: true, replacesNull: false) { FillsRequiredFields = true };
+    private readonly JsonValues _jsonValues = new(isDecimalNumeric: true, replacesNull: false);
     private readonly JsonText _json = new();
     private long _elements;
     private long _cells;
@@ -123,9 +123,10 @@ internal sealed class RowEncoder
 
     private void Write(Schema schema, object? value)
     {
-        value ??= schema.DefaultValue;
         if (schema.IsOptional)
             WriteLong(value is null ? 0 : 1);
+        else
+            value ??= schema.DefaultValue;
         if (value is not null)
             WriteRequired(schema, value);
         else if (!schema.IsOptional)
@@ -232,12 +233,12 @@ internal sealed class RowEncoder
         for (var i = 0; i < fields.Count; i++)
         {
             var source = isSameSchema ? fields[i] : structure.Schema.Field(fields[i].Name);
-            var value = source is null ? null : structure.GetWithoutDefault(source);
+            var value = source is null ? null : structure.Get(source);
             // The converter has already applied replace.null.with.default.
             if (value is null && source?.Schema.IsOptional == true && fields[i].Schema.IsOptional)
                 WriteLong(0);
             else
-                WriteField(fields[i], value ?? source?.Schema.DefaultValue);
+                WriteField(fields[i], value);
         }
     }
 
@@ -278,7 +279,7 @@ internal sealed class RowEncoder
     {
         try
         {
-            Write(field.Schema, value);
+            Write(field.Schema, value ?? field.Schema.DefaultValue);
         }
         catch (DataException error)
         {
