@@ -171,7 +171,7 @@ public sealed class CaptureTests(Servers servers)
     [Theory]
     [InlineData("postgres", "alter role NAME nosuperuser", "ALTER ROLE NAME REPLICATION;")]
     [InlineData("postgres", "alter role NAME nosuperuser", "GRANT SELECT ON \"public\".\"t\" TO NAME;")]
-    [InlineData("postgres", "alter role NAME nosuperuser replication", "CREATE PUBLICATION \"dbz_publication\" FOR TABLE \"public\".\"t\";")]
+    [InlineData("postgres", "alter role NAME nosuperuser replication", "CREATE PUBLICATION \"dbz_publication\" FOR TABLE ONLY \"public\".\"t\"")]
     [InlineData("postgres", "alter role NAME password 'other'", "rejected the login")]
     [InlineData("mysql", "revoke replication slave on *.* from NAME", "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO 'NAME'@'%';")]
     [InlineData("mariadb", "revoke replication slave on *.* from NAME", "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO 'NAME'@'%';")]

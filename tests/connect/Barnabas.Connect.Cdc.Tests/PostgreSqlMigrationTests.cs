@@ -35,10 +35,6 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     [LongScenarioData("alter table t drop constraint t_pkey, add primary key (v)", @"its key changed to \(v\).*stale rows")]
     [LongScenarioData("alter table t rename to u; delete from u; alter table u rename to t", "it was renamed to public.u.*stale rows")]
     [LongScenarioData("drop table t; create table t (id int primary key)", "it was replaced.*stale rows")]
-    [LongScenarioData(
-        "create table n (id int primary key); insert into n values (1); alter table n add c int default 1",
-        "the column c was added with a default"
-    )]
     public async Task A_migration_that_changes_rows_while_the_task_is_stopped_is_reported_until_the_table_is_copied(string migration, string reason)
     {
         var database = await servers.CreateAsync("postgres", Table);
@@ -58,7 +54,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     [Fact]
     public async Task An_added_generated_column_that_is_not_published_remains_in_the_status_after_a_copy_until_it_is_excluded()
     {
-        var database = await servers.CreateAsync("postgres", Table);
+        var database = await servers.CreateAsync("postgres", Table + "create publication dbz_publication for all tables;");
         await using var capture = await TestCapture.StartAsync(database, Quick, Repair);
         await database.QueryAsync("alter table t add g int generated always as (v * 2) stored");
         await SettleAsync(capture, database);
@@ -161,7 +157,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     public async Task A_change_with_a_full_replica_identity_has_the_key_of_its_time(string migration, params string[] keys)
     {
         var database = await servers.CreateAsync("postgres", Table + "alter table t replica identity full;");
-        await using var capture = await TestCapture.StartAsync(database);
+        await using var capture = await TestCapture.StartAsync(database, "publication.autocreate.mode=all_tables");
         await capture.TakeAsync(1);
         await capture.DisposeAsync();
         await database.QueryAsync("update t set v = 2;" + migration);

@@ -30,7 +30,7 @@ public sealed class PostgreSqlTests(Servers servers)
     public async Task The_slot_of_a_quiet_table_follows_the_server_but_never_passes_the_committed_offset()
     {
         var database = await servers.CreateAsync("postgres", Table + "create table busy (id int);");
-        string[] settings = ["table.include.list=public.t", "publication.autocreate.mode=filtered", "status.update.interval.ms=100"];
+        string[] settings = ["table.include.list=public.t", "status.update.interval.ms=100"];
         await using var capture = await TestCapture.StartAsync(database, settings);
         var end = Number((await database.QueryAsync("insert into busy select generate_series(1, 1000); select pg_current_wal_lsn() - '0/0'"))[0]);
 
@@ -142,7 +142,7 @@ public sealed class PostgreSqlTests(Servers servers)
     {
         var database = await servers.CreateAsync("postgres", Table + "create table keyless (a int); create publication dbz_publication for table keyless;");
 
-        await using var capture = await TestCapture.StartAsync(database);
+        await using var capture = await TestCapture.StartAsync(database, "publication.autocreate.mode=disabled");
 
         Assert.Matches("UPDATE and DELETE fail.*\"keyless\".*REPLICA IDENTITY FULL", capture.Warnings);
         Assert.Contains("ADD TABLE \"public\".\"t\";", capture.Warnings, StringComparison.Ordinal);
@@ -155,7 +155,7 @@ public sealed class PostgreSqlTests(Servers servers)
             "postgres",
             "create table t (id int primary key) partition by range (id); create table t_1 partition of t default; insert into t values (1);"
         );
-        await using var capture = await TestCapture.StartAsync(database, "publish.via.partition.root=true", "publication.autocreate.mode=filtered");
+        await using var capture = await TestCapture.StartAsync(database, "publish.via.partition.root=true");
         await database.QueryAsync("insert into t values (2); select pg_logical_emit_message(false, 'note', 'text');insert into t values (3);");
         await capture.PollUntilAsync(() => capture.Events.Count >= 3);
 
@@ -167,7 +167,7 @@ public sealed class PostgreSqlTests(Servers servers)
     public async Task A_later_table_without_the_SELECT_privilege_does_not_stop_streaming()
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");
-        await using var capture = await TestCapture.StartAsync(database);
+        await using var capture = await TestCapture.StartAsync(database, "publication.autocreate.mode=all_tables");
         await database.QueryAsync("insert into t values (1);");
         await capture.TakeAsync(1);
         await database.QueryAsync($"alter role {database.Name} nosuperuser replication; create table later (id int primary key);");

@@ -8,22 +8,125 @@ public sealed class PublicationTests(Servers servers)
     private const string Quick = "status.update.interval.ms=50";
     private const string Full = "replica.identity.autoset.values=public.t:FULL";
     private const string Table = "create table t (id int primary key, v int); insert into t values (1, 1);";
+    private const string Keyless = "create table t (v int); insert into t values (1);";
     private const string Generated = "alter table t add g int generated always as (v * 2) stored;";
     private const string Virtual = "alter table t add g int generated always as (v * 2) virtual;";
     private const string Published = "create publication dbz_publication for table t;";
 
-    [Theory]
-    [InlineData(Full, ",'g':2", ",'g':4")]
-    [InlineData(Quick, "", "")]
-    public async Task A_new_publication_has_generated_columns_only_if_updates_need_them(string setting, string copied, string streamed)
+    [Fact]
+    public async Task The_default_publication_has_only_the_captured_tables_and_their_updates_succeed_without_a_key()
     {
-        var database = await CreateAsync(18, Table + Generated);
-        await using var capture = await TestCapture.StartAsync(database, setting);
+        var database = await CreateAsync(10, Keyless + "create table other (v int); insert into other values (1);");
+        await using var capture = await TestCapture.StartAsync(database, "table.include.list=public.t");
+
+        await database.QueryAsync("update other set v = 2; update t set v = 2; delete from t");
+
+        Assert.Equal(["r {'v':1}", "u {'v':2}", "d {'v':2}"], await capture.TakeAsync(3));
+        Assert.Equal(["t"], await database.QueryAsync("select tablename from pg_publication_tables"));
+        Assert.Equal(["d"], await database.QueryAsync("select relreplident from pg_class where relname = 'other'"));
+        Assert.Null(capture.Warnings);
+    }
+
+    [Theory]
+    [InlineData("false")]
+    [InlineData("true")]
+    public async Task The_partitions_of_a_table_without_a_key_can_be_updated(string viaRoot)
+    {
+        var database = await CreateAsync(13, "create table t (v int) partition by list (v); create table t_1 partition of t for values in (1);");
+        await using var capture = await TestCapture.StartAsync(database, Quick, $"publish.via.partition.root={viaRoot}");
+
+        await database.QueryAsync("create table t_2 partition of t default");
+        await Wait.UntilAsync("the partition has an identity", async () =>
+            await database.QueryAsync("select relreplident from pg_class where relname = 't_2'") is ["f"]
+        );
+        await database.QueryAsync("insert into t values (1), (2); update t set v = 3 where v = 2; delete from t where v = 1");
+
+        await capture.PollUntilAsync(() => capture.Changes.Contains("d {'v':1}"));
+    }
+
+    [Fact]
+    public async Task Two_connectors_share_the_default_publication()
+    {
+        var database = await CreateAsync(10, Table + "create table u (id int primary key); insert into u values (5);");
+        await using var first = await TestCapture.StartAsync(database, Quick, "table.include.list=public.t");
+        await using var second = await TestCapture.StartAsync(database, Quick, "table.exclude.list=public.t", $"slot.name={database.Name}2");
+        await first.RestartAsync();
+
+        await database.QueryAsync("update t set v = 2; insert into u values (6)");
+
+        Assert.Equal(["r {'id':1,'v':1}", "u {'id':1,'v':2}"], await first.TakeAsync(2));
+        Assert.Equal(["r {'id':5}", "c {'id':6}"], await second.TakeAsync(2));
+        Assert.Null(first.Warnings ?? second.Warnings);
+    }
+
+    [Fact]
+    public async Task A_publication_for_all_tables_remains_and_only_its_captured_tables_get_an_identity()
+    {
+        var database = await CreateAsync(10, Keyless + "create table other (v int); create publication dbz_publication for all tables;");
+        await using var capture = await TestCapture.StartAsync(database, "table.include.list=public.t");
 
         await database.QueryAsync("update t set v = 2");
 
-        Assert.Equal([$"r {{'id':1,'v':1{copied}}}", $"u {{'id':1,'v':2{streamed}}}"], await capture.TakeAsync(2));
-        Assert.Null(capture.Warnings);
+        Assert.Equal(["r {'v':1}", "u {'v':2}"], await capture.TakeAsync(2));
+        Assert.Equal(["t"], await database.QueryAsync("select puballtables from pg_publication"));
+        Assert.Contains("replica identity: \"public\".\"other\".", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Snapshots_omit_the_tables_rows_and_columns_that_a_publication_withholds()
+    {
+        var database = await CreateAsync(
+            15,
+            """
+            create table t (id int primary key, secret text); insert into t values (1, 'x'), (2, 'x'), (100, 'x');
+            create table withheld as table t; create table s (id varchar(42) primary key, type varchar(32), data text);
+            create publication dbz_publication for table s, t (id) where (id = 100 or id = 1);
+            """
+        );
+        await using var capture = await TestCapture.StartAsync(
+            database,
+            "signal.data.collection=public.s",
+            "table.exclude.list=public.s",
+            "snapshot.fetch.size=1"
+        );
+        string[] published = ["r {'id':1}", "r {'id':100}"];
+        Assert.Equal(published, await capture.TakeAsync(2));
+
+        await database.QueryAsync("""insert into s values ('1', 'execute-snapshot', '{"data-collections": ["public.t"]}')""");
+
+        Assert.Equal(published, await capture.TakeAsync(2));
+        Assert.Contains("ADD TABLE \"public\".\"withheld\";", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_who_does_not_own_the_tables_gets_statements_that_keep_updates_working()
+    {
+        var database = await CreateAsync(10, Keyless + "grant select on t to public;");
+        await database.QueryAsync($"alter role {database.Name} nosuperuser replication");
+        await using var capture = new TestCapture(database);
+
+        await capture.RestartAsync();
+        var failure = await capture.FailureAsync();
+        await database.QueryAsync(failure[failure.IndexOf("ALTER TABLE", StringComparison.Ordinal)..]);
+        await capture.RestartAsync();
+        await capture.TakeAsync(1);
+        await database.QueryAsync("update t set v = 2");
+
+        Assert.Equal(["u {'v':2}"], await capture.TakeAsync(1));
+    }
+
+    [Fact]
+    public async Task A_new_publication_has_stored_generated_columns_and_loses_a_table_whose_identity_gains_a_virtual_one()
+    {
+        var database = await CreateAsync(18, Keyless + Generated);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
+        await database.QueryAsync("update t set v = 2");
+        Assert.Equal(["r {'v':1,'g':2}", "u {'v':2,'g':4}"], await capture.TakeAsync(2));
+
+        await database.QueryAsync("alter table t add h int generated always as (v * 3) virtual");
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains("lacks captured tables", StringComparison.Ordinal) == true);
+
+        Assert.Equal(["3"], await database.QueryAsync("update t set v = 3 returning v"));
     }
 
     [Theory]
@@ -41,22 +144,15 @@ public sealed class PublicationTests(Servers servers)
         Assert.Equal(["2"], await database.QueryAsync("update t set v = 2 returning v"));
     }
 
-    [Theory]
-    [InlineData(18, "create table t (v int);" + Generated, "t", "ALTER PUBLICATION \"dbz_publication\" SET (publish_generated_columns = stored);")]
-    [InlineData(13, "create table t (v int) partition by list (v); create table p partition of t default;", "p", "")]
-    public async Task The_warning_about_failing_updates_remains_until_they_succeed(int version, string tables, string table, string remedy)
+    [Fact]
+    public async Task A_table_without_a_key_and_with_a_virtual_generated_column_is_rejected()
     {
-        var database = await CreateAsync(version, tables + "insert into t values (1);");
-        await using var capture = await TestCapture.StartAsync(database, Quick, "publish.via.partition.root=true");
-        Assert.Contains(remedy, capture.Warnings, StringComparison.Ordinal);
+        var database = await CreateAsync(18, Keyless + Virtual);
+        await using var capture = new TestCapture(database);
 
-        await database.QueryAsync("alter table t replica identity full");
         await capture.RestartAsync();
-        await capture.PollUntilAsync(() => capture.Warnings is not null);
-        Assert.Matches($"UPDATE and DELETE fail.*\"{table}\"", capture.Warnings);
-        await database.QueryAsync($"alter table {table} replica identity full; {remedy}");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("UPDATE and DELETE fail", StringComparison.Ordinal) != true);
 
+        Assert.Contains("Give each table a primary key", await capture.FailureAsync(), StringComparison.Ordinal);
         Assert.Equal(["2"], await database.QueryAsync("update t set v = 2 returning v"));
     }
 

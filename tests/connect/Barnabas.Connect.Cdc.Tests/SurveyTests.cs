@@ -56,6 +56,7 @@ public sealed class SurveyTests(Servers servers)
 
         async Task<int> SurveyAsync()
         {
+            await database.LogNewTablesAsync(sql, token);
             var due = await tables.ApplyAsync(await tables.SurveyAsync(sql, token), writer, token);
             foreach (var copy in due)
             {

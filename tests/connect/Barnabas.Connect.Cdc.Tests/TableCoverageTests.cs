@@ -69,16 +69,16 @@ public sealed class TableCoverageTests(Servers servers)
     }
 
     [Fact]
-    public async Task A_running_task_publishes_a_new_table_only_once_it_has_a_replica_identity()
+    public async Task A_running_task_publishes_a_new_table_without_a_key_and_its_deletes_succeed()
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");
-        await using var capture = await TestCapture.StartAsync(database, Filtered, Quick);
-        await database.QueryAsync("create table u (id int); insert into u values (1), (2);");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("lacks captured tables", StringComparison.Ordinal) == true);
-
-        await database.QueryAsync("delete from u where id = 2; alter table u add primary key (id);");
-
+        await using var capture = await TestCapture.StartAsync(database, Quick);
+        await database.QueryAsync("begin; create table u (id int); insert into u values (1); commit;");
         Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+
+        await database.QueryAsync("delete from u");
+
+        Assert.Equal(["d {'id':1}"], await capture.TakeAsync(1));
     }
 
     [Theory]

@@ -25,7 +25,7 @@ internal static partial class CdcLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read the replication status: {Reason}. Retrying.")]
     public static partial void MonitorFailed(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to add tables to the publication: {Reason}. Retrying.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to update the publication: {Reason}. Retrying.")]
     public static partial void PublishingDelayed(ILogger logger, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The database connections did not close within {Timeout}. Closing continues in the background.")]

@@ -128,7 +128,7 @@ internal sealed class CapturedTables(
     /// <summary>Returns the tables that the initial snapshot has not copied yet.</summary>
     public async Task<List<TableCopy>> PlanSnapshotAsync(CancellationToken cancellationToken)
     {
-        var parts = await database.ListPartsAsync(database.Sql, cancellationToken);
+        var parts = (await database.ListPartsAsync(database.Sql, cancellationToken)).FindAll(MayBeCopied);
         coverage.Add(parts.Where(part => !IsCopied(part.Table)));
         return [.. parts.GroupBy(part => part.Table).Where(table => !table.Any(coverage.Covers)).Select(table => new TableCopy(table.Key, [.. table]))];
     }
@@ -168,7 +168,7 @@ internal sealed class CapturedTables(
         || survey.Checks.Exists(check => check.Rows is not (LoggedRows.Unpublished or LoggedRows.Undecided))
         || survey.Recreated.Count > 0
         || _repair.HasWork
-        || survey.Parts.Exists(part => coverage.IsDue(part.Table));
+        || survey.Parts.Exists(part => coverage.IsDue(part.Table) && MayBeCopied(part));
 
     /// <summary>Updates the coverage and the warnings, and returns the rows that must be copied.</summary>
     public async Task<List<TableCopy>> ApplyAsync(TableSurvey survey, EventWriter writer, CancellationToken cancellationToken)
@@ -190,7 +190,7 @@ internal sealed class CapturedTables(
         return
         [
             .. from part in survey.Parts
-            where coverage.IsDue(part.Table)
+            where coverage.IsDue(part.Table) && MayBeCopied(part)
             group part by part.Table into table
             select new TableCopy(table.Key, [.. table.Except(Undecided())]),
             .. from check in incomplete
@@ -283,6 +283,9 @@ internal sealed class CapturedTables(
     }
 
     private bool IsCopied(TableName table) => config.Snapshot.CopiesRows && config.SnapshotTables.Accepts(table.ToString());
+
+    // A publication may withhold a table on purpose. Otherwise the table is copied once it is published.
+    private bool MayBeCopied(TablePart part) => part.IsLogged || !config.Snapshot.Streams;
 
     private void ReportUncopied()
     {

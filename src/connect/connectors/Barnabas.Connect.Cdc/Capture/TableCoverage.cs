@@ -15,6 +15,9 @@ internal record TablePart(TableName Table, string Id)
 
     /// <summary>The partitioned table at the top, if the table is a partition with its own topic.</summary>
     public TableName? Root { get; init; }
+
+    /// <summary>Whether the log reports its changes.</summary>
+    public bool IsLogged { get; init; } = true;
 }
 
 /// <summary>

@@ -6,6 +6,7 @@ internal sealed class TableScan
     private readonly IDatabase _database;
     private readonly string _select;
     private readonly string _from;
+    private readonly string? _rowFilter;
     private readonly TableColumn[] _key;
     private readonly int[] _keyPositions;
 
@@ -22,6 +23,7 @@ internal sealed class TableScan
         var expressions = columns.Select((column, index) => table.IsNeeded(index) || key.Contains(index) ? database.SelectExpression(column) : "NULL");
         _select = string.Join(", ", expressions);
         _from = query is null ? database.From(table.Name) : $"({query}) AS custom_query";
+        _rowFilter = query is null && table.Definition.RowFilter is { } rowFilter ? $"({rowFilter})" : null;
 
         // A cursor stores the key as text, and a custom query may change the type of a column.
         IsPrimitive = [.. columns.Select((column, index) => column.Type.IsPrimitive && query is null && table.IsNeeded(index) && !key.Contains(index))];
@@ -43,6 +45,7 @@ internal sealed class TableScan
         [
             after is null ? null : _database.IsGreater(_key, after),
             last is null ? null : $"NOT {_database.IsGreater(_key, last)}",
+            _rowFilter,
             filter is null ? null : $"({filter}\n)",
         ];
         var where = string.Join(" AND ", conditions.OfType<string>());
@@ -53,7 +56,7 @@ internal sealed class TableScan
     public string NoRows() => $"SELECT {_select} FROM {_from} LIMIT 0";
 
     /// <summary>Returns the query for the row with the greatest key.</summary>
-    public string LastRow() => $"SELECT {_select} FROM {_from}{Order(" DESC", 1)}";
+    public string LastRow() => $"SELECT {_select} FROM {_from}{(_rowFilter is null ? "" : " WHERE ")}{_rowFilter}{Order(" DESC", 1)}";
 
     /// <summary>Returns the key of a row that has not been converted yet.</summary>
     public string[] KeyOf(object?[] row)

@@ -20,6 +20,9 @@ internal sealed record TableDefinition(TableName Name, IReadOnlyList<TableColumn
     /// <summary>Whether rows can have the same key until their transaction ends.</summary>
     public bool IsKeyDeferrable { get; init; }
 
+    /// <summary>The SQL condition that selects the rows that the log reports, or null for all. Only the definition for a snapshot has it.</summary>
+    public string? RowFilter { get; init; }
+
     /// <summary>Creates a definition from the names of its key's columns. It has no key if one of them is missing.</summary>
     public static TableDefinition Of(TableName name, IReadOnlyList<TableColumn> columns, IEnumerable<string> key)
     {

@@ -48,14 +48,15 @@ internal sealed class PostgreSqlCatalog(PostgreSqlDatabase database, PostgreSqlT
         return (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row => JsonSerializer.Deserialize(row[0]!, CatalogJson.Default.CatalogTable)!);
     }
 
-    /// <summary>Returns the current definition of a table.</summary>
+    /// <summary>Returns the current definition of a table, with the columns and rows that the publication has.</summary>
     public async Task<TableDefinition> ReadAsync(uint table, TableName name, CancellationToken cancellationToken)
     {
         var current = (await DescribeAsync(Sql, [table], cancellationToken))[0];
-        return TableDefinition.Of(name, await DefineAsync(current.Columns, [], cancellationToken), current.Key) with
+        return TableDefinition.Of(name, await DefineAsync([.. current.ListLoggedColumns()], [], cancellationToken), current.Key) with
         {
             Parents = await ReadParentsAsync(table, cancellationToken),
             IsKeyDeferrable = current.IsKeyDeferrable,
+            RowFilter = await ReadRowFilterAsync(table, cancellationToken),
         };
     }
 
@@ -85,6 +86,17 @@ internal sealed class PostgreSqlCatalog(PostgreSqlDatabase database, PostgreSqlT
     /// <summary>Whether the history or the catalog has a table.</summary>
     public async Task<bool> IsKnownAsync(uint table, CancellationToken cancellationToken) =>
         database.History.Find(table) is not null || await Sql.ValueAsync($"select 1 from pg_class where oid = {table}", cancellationToken) is not null;
+
+    /// <summary>Returns the publication's condition on a table's rows, or null. Publishing its schema overrides it.</summary>
+    public async Task<string?> ReadRowFilterAsync(uint table, CancellationToken cancellationToken)
+    {
+        var query = $"""
+            select pg_get_expr(r.prqual, r.prrelid) from pg_publication p join pg_publication_rel r on r.prpubid = p.oid join pg_class c on c.oid = r.prrelid
+            where p.pubname = {PostgreSqlText.Literal(database.Publication.Name)} and c.oid = {table}
+                and not exists (select from pg_publication_namespace where pnpubid = p.oid and pnnspid = c.relnamespace)
+            """;
+        return database.Version < 15 ? null : await Sql.ValueAsync(query, cancellationToken);
+    }
 
     // Parents only select masks and column filters, so a guess errs toward hiding. A dropped table may have been a partition named after its parent.
     private static List<TableName> PossibleParentsOf(TableName table) =>

@@ -22,9 +22,8 @@ internal static class PostgreSqlChecks
     {
         var server = (await database.Sql.QueryAsync(ServerQuery, cancellationToken))[0];
         var (user, mayBeSuperuser) = (server[2], server[1] == "t" || server[6] == "t");
-        var tables = (await database.Publication.ListTablesAsync(database.Sql, cancellationToken)).FindAll(table =>
-            table.HasEvents && config.IsRead(table.Name)
-        );
+        var all = await database.Publication.ListTablesAsync(database.Sql, cancellationToken);
+        var tables = all.FindAll(table => table.HasEvents && config.IsRead(table.Name));
         List<string> problems = [];
         var unreadable = tables.FindAll(table => !table.IsReadable && config.IsCaptured(table.Name) && config.SnapshotTables.Accepts(table.Name.ToString()));
         if (isNew && config.Snapshot.CopiesRows && unreadable.Count > 0)
@@ -51,7 +50,15 @@ internal static class PostgreSqlChecks
         else if (server[5] != "t")
             problems.Add("All replication slots are in use. Drop an unused one with pg_drop_replication_slot, or raise max_replication_slots and restart.");
 
-        var (name, mode) = (PostgreSqlText.Identifier(database.Publication.Name), config.Choice("publication.autocreate.mode"));
+        if (isNew && (await database.Publication.PlanAsync(database.Sql, all, cancellationToken)).FindUnpublishable() is { Count: > 0 } blocked)
+        {
+            problems.Add(
+                $"Publishing {List(blocked.Select(table => table.Name))} would make UPDATE and DELETE fail, because virtual generated columns cannot be "
+                    + "published. Give each table a primary key and REPLICA IDENTITY DEFAULT, or leave it out of the table filters."
+            );
+        }
+
+        var (name, mode) = (PostgreSqlText.Identifier(database.Publication.Name), config.Choice(PublicationPlan.ModeKey));
         var mayCreate = mode switch
         {
             "disabled" => false,
@@ -61,10 +68,14 @@ internal static class PostgreSqlChecks
         if (!mayCreate && !await database.Publication.ExistsAsync(database.Sql, cancellationToken))
         {
             var reason = mode == "disabled" ? "publication.autocreate.mode is disabled" : "the user may not create it";
-            var scope = tables.Count is 0 or > MaxNames ? "ALL TABLES" : $"TABLE {List(tables.Select(table => table.Name))}";
-            var keyless = tables.Where(table => !table.HasIdentity).Select(table => table.Name).ToList();
-            var caution = keyless.Count == 0 ? "" : $" It makes UPDATE and DELETE fail on {List(keyless)}, unless you first set REPLICA IDENTITY FULL on each.";
-            problems.Add($"The publication {name} does not exist, and {reason}. Run as a superuser: CREATE PUBLICATION {name} FOR {scope};{caution}");
+            var (logged, tree) = (tables.FindAll(table => table.IsLogged), new PartitionTree(all));
+            var identities =
+                from table in logged
+                from part in tree.LeavesOf(table).Prepend(table).Distinct()
+                where !part.HasIdentity
+                select ReplicaIdentities.Statement(part.Name, "FULL") + "; ";
+            var create = database.Publication.CreateStatement(logged.Count == 0 ? "" : $" FOR TABLE {Publication.ListOf(logged)}");
+            problems.Add($"The publication {name} does not exist, and {reason}. Run as a superuser: {string.Concat(identities)}{create};");
         }
         return problems;
     }

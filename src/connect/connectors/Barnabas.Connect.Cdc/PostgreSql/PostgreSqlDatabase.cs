@@ -165,7 +165,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
 
     public Task<PartCheck> CheckAsync(SqlSession sql, TablePart part, CancellationToken cancellationToken) => Rows.CheckAsync(sql, part, cancellationToken);
 
-    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, addsKeyless: false, cancellationToken);
+    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, cancellationToken);
 
     public async Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken) =>
         (await Slot.ReadAsync(sql, cancellationToken))?.RetainedBytes;

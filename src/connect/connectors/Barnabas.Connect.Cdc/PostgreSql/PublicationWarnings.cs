@@ -8,9 +8,13 @@ namespace Barnabas.Connect.Cdc.PostgreSql;
 /// <param name="HasTruncations">Whether it publishes truncations.</param>
 internal sealed record PublicationState(bool HasUpdates, bool UsesRoots, bool IsOwned, bool HasGenerated, bool HasTruncations)
 {
-    /// <summary>Whether PostgreSQL rejects the updates and deletes of a published table, because its replica identity has an unpublished column.</summary>
-    public bool OmitsIdentityOf(PublishedTable table) =>
-        HasUpdates && (table.GeneratedInIdentity == GeneratedColumns.Virtual || (table.GeneratedInIdentity == GeneratedColumns.Stored && !HasGenerated));
+    public bool HasAllTables { get; init; }
+
+    /// <summary>Whether a connector has created it for the captured tables.</summary>
+    public bool IsMarked { get; init; }
+
+    /// <summary>Whether it omits generated columns. PostgreSQL rejects the updates and deletes of a table whose replica identity has one of those.</summary>
+    public bool Omits(GeneratedColumns columns) => columns == GeneratedColumns.Virtual || (columns == GeneratedColumns.Stored && !HasGenerated);
 }
 
 /// <summary>Shows the tables that a publication omits or harms in the status. Does no I/O. Thread-safe.</summary>
@@ -28,22 +32,17 @@ internal sealed class PublicationWarnings(CdcConfig config, CaptureStatus status
         );
         Warn(
             "generated",
-            table => IsUpdatable(table) && publication.OmitsIdentityOf(table),
+            table => IsUpdatable(table) && publication.Omits(table.GeneratedInIdentity),
             (list, found) =>
                 $"The publication {name} makes UPDATE and DELETE fail on these tables, because their replica identity has generated columns that it omits: "
                 + $"{list}.{AdviseOnGenerated(publication, found)}"
         );
-        var restart =
-            config.Choice("publication.autocreate.mode") == "filtered"
-                ? " A restarted task adds a table without a replica identity too, which makes its UPDATE and DELETE fail."
-                : "";
         Warn(
             "unpublished",
             table => table is { HasEvents: true, IsPublished: false } && config.IsRead(table.Name),
             (list, found) =>
-                $"The publication {name} lacks captured tables, so their changes are missed.{AdviseOnGenerated(publication, found)} Give each a primary key "
+                $"The publication {name} lacks captured tables, so they have no events.{AdviseOnGenerated(publication, found)} Give each a primary key "
                 + $"or REPLICA IDENTITY FULL, unless it is only inserted into, and run: ALTER PUBLICATION {name} ADD TABLE {list};"
-                + (found.TrueForAll(table => table.HasIdentity) ? "" : restart)
         );
         Warn(
             "partitions",

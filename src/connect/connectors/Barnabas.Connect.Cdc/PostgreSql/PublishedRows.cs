@@ -19,6 +19,7 @@ internal sealed class PublishedRows(PostgreSqlDatabase database, CdcConfig confi
             select new Part(table.Name, table.Oid, leaf.Oid, table.IsPublished ? PathOf(leaf, table, hasPassed: false) : null)
             {
                 Root = tree.AncestorsOf(table).LastOrDefault()?.Name,
+                IsLogged = table.IsPublished,
             },
         ];
 

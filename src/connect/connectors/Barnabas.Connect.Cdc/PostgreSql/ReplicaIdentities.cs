@@ -7,8 +7,8 @@ internal sealed class ReplicaIdentities
 {
     private const string Key = "replica.identity.autoset.values";
 
-    // Every query of the table waits behind a waiting ALTER TABLE.
-    private static readonly TimeSpan LockTimeout = TimeSpan.FromMilliseconds(250);
+    /// <summary>Every query of the table waits behind a waiting ALTER TABLE.</summary>
+    public static readonly TimeSpan LockTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly PostgreSqlDatabase _database;
     private readonly CdcConfig _config;
@@ -30,6 +30,11 @@ internal sealed class ReplicaIdentities
             _identities.Add((new NameFilter(Key, entry[..colon]), identity));
         }
     }
+
+    public static string Statement(TableName table, string identity) => $"ALTER TABLE {PostgreSqlText.Identifier(table)} REPLICA IDENTITY {identity}";
+
+    /// <summary>Whether a table has no other configured identity.</summary>
+    public bool AllowsFull(TableName table) => IdentityOf(table) is null or "FULL";
 
     /// <summary>Finds the tables whose updates and deletes PostgreSQL would reject with a full identity, because a publication omits a column.</summary>
     public async Task<List<string>> FindProblemsAsync(SqlSession sql, CancellationToken cancellationToken)
@@ -68,13 +73,10 @@ internal sealed class ReplicaIdentities
     public async Task SetAsync(SqlSession sql, CancellationToken cancellationToken)
     {
         foreach (var (table, identity) in (await FindChangesAsync(sql, cancellationToken)).Changes)
-            await _database.RunDdlAsync(
-                sql,
-                $"ALTER TABLE {PostgreSqlText.Identifier(table.Name)} REPLICA IDENTITY {identity}",
-                LockTimeout,
-                cancellationToken
-            );
+            await _database.RunDdlAsync(sql, Statement(table.Name, identity), LockTimeout, cancellationToken);
     }
+
+    private string? IdentityOf(TableName table) => _identities.Find(entry => entry.Tables.Matches(table.ToString())).Identity;
 
     private async Task<(List<(PublishedTable Table, string Identity)> Changes, PartitionTree Tree)> FindChangesAsync(
         SqlSession sql,
@@ -91,7 +93,7 @@ internal sealed class ReplicaIdentities
                     where i.indrelid = c.oid and i.indisreplident) end
                 from pg_class c where c.oid = {table.Oid}
                 """;
-            var identity = _identities.Find(entry => entry.Tables.Matches(table.Name.ToString())).Identity;
+            var identity = IdentityOf(table.Name);
             if (identity is not null && await sql.ValueAsync(query, cancellationToken) != identity)
                 changes.Add((table, identity));
         }
