@@ -16,7 +16,9 @@ internal sealed class PublicationPlan(CdcConfig config, PublicationState publica
 
     /// <summary>Whether the connector chooses the tables. By default, it keeps the choice of an administrator, who may withhold tables on purpose.</summary>
     private bool SelectsTables =>
-        publication is { IsOwned: true, HasAllTables: false } && config.Choice(ModeKey) == "filtered" && (publication.IsMarked || config.Values.IsGiven(ModeKey));
+        publication is { IsOwned: true, HasAllTables: false }
+        && config.Choice(ModeKey) == "filtered"
+        && (publication.IsMarked || config.Values.IsGiven(ModeKey));
 
     /// <summary>Returns the tables and partitions of captured tables that have no replica identity, and whose updates work with a full one.</summary>
     public List<PublishedTable> FindKeyless() =>
