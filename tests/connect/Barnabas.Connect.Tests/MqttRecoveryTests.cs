@@ -232,7 +232,7 @@ public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
     private async Task<List<string>> RunAsync(MqttServer server, string version, string filters, int maxTasks, params string[] markerTopics)
     {
         var config = Login(server);
-        (config["mqtt.topics"], config["kafka.topic"], config["mqtt.version"], config["mqtt.clean.session.enabled"]) = (filters, "t", version, "false");
+        (config["mqtt.topics"], config["kafka.topic"], config["mqtt.version"]) = (filters, "t", version);
         var connector = new MqttSourceConnector();
         await connector.StartAsync(null!, config, Token);
         var tasks = new List<MqttSourceTask>();

@@ -39,7 +39,7 @@ public sealed class MqttTests
 
     [Theory]
     [InlineData("mqtt.version", "5")]
-    [InlineData("mqtt.clean.session.enabled", "false")]
+    [InlineData("mqtt.version", "3.1.1")]
     public async Task Messages_published_while_the_worker_is_down_are_delivered_after_a_restart(string key, string value)
     {
         await using var server = await MqttServer.StartAsync();
@@ -56,18 +56,6 @@ public sealed class MqttTests
         Assert.DoesNotContain("are lost", worker.Log);
     }
 
-    [Theory]
-    [InlineData("5", false)]
-    [InlineData("3.1.1", true)]
-    public async Task The_default_session_causes_a_warning_only_if_it_cannot_expire(string version, bool isClean)
-    {
-        await using var server = await MqttServer.StartAsync();
-        await using var worker = await StartWorkerWithLogAsync();
-        await worker.CreateAsync("source", Source(server, ("mqtt.topics", "t"), ("mqtt.version", version)));
-        await worker.AwaitStartedAsync("source");
-        Assert.Equal(isClean, worker.Log.Contains("Set mqtt.clean.session.enabled=false", StringComparison.Ordinal));
-    }
-
     [Fact]
     public async Task A_session_that_the_server_has_lost_is_reported()
     {
@@ -80,6 +68,9 @@ public sealed class MqttTests
         await server.PublishAsync("other", "x", 1, "-i", "source-0");
 
         await TestWorker.AwaitAsync("the loss is logged", () => Task.FromResult(worker.Log.Contains("no longer had the session source-0")));
+        await TestWorker.AwaitAsync("the status shows the loss", async () =>
+            (await worker.SendAsync(HttpMethod.Get, "/connectors/source/status")).Body!.ToJsonString().Contains("no longer had", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -111,7 +102,7 @@ public sealed class MqttTests
     {
         await using var server = await MqttServer.StartAsync();
         await using var worker = await TestWorker.StartAsync();
-        (string, string)[] good = [.. Source(server, ("mqtt.topics", "t"), ("mqtt.clean.session.enabled", "false"))];
+        (string, string)[] good = [.. Source(server, ("mqtt.topics", "t"))];
         await worker.CreateAsync("source", [.. good, ("transforms", "x"), ("transforms.x.type", "ReplaceField$Value"), ("transforms.x.exclude", "a")]);
         await worker.AwaitStartedAsync("source");
         await server.PublishAsync("t", "precious", 1);
@@ -245,7 +236,7 @@ public sealed class MqttTests
     {
         await using var server = await MqttServer.StartAsync();
         await using var worker = await TestWorker.StartAsync();
-        (string, string)[] source = [.. Source(server, ("mqtt.topics", "t"), ("mqtt.clean.session.enabled", "false"))];
+        (string, string)[] source = [.. Source(server, ("mqtt.topics", "t"))];
         await worker.CreateAsync("source", source);
         await worker.AwaitStartedAsync("source");
         await server.PublishBytesAsync("t", 2 * 1024 * 1024);

@@ -72,10 +72,10 @@ internal static partial class MqttLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Connector {Name} loses the messages that are published while it is disconnected. "
-            + "Set mqtt.clean.session.enabled=false to keep them, or true to accept that."
+        Message = "The MQTT server keeps the session {ClientId} for only {Seconds} seconds without a connection. "
+            + "If the task is offline for longer, its messages are lost. Raise the server's session expiry."
     )]
-    public static partial void CleanSession(ILogger logger, string name);
+    public static partial void SessionExpires(ILogger logger, string clientId, uint seconds);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

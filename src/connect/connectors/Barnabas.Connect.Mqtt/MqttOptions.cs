@@ -47,9 +47,6 @@ internal sealed record MqttOptions
     /// <summary>The Java key and trust stores of Confluent's connector, or null if neither is set.</summary>
     public required TlsSettings? Stores { get; init; }
 
-    /// <summary>How long an MQTT 5 server keeps a persistent session without a connection. The maximum means indefinitely.</summary>
-    public uint SessionExpirySeconds { get; init; } = uint.MaxValue;
-
     public static ConfigDef Define() =>
         new ConfigDef().DefineTable(typeof(MqttOptions).Assembly, "connection.txt").WithValidator("mqtt.server.uri", MqttAddress.Validator);
 
@@ -94,8 +91,8 @@ internal sealed record MqttOptions
             ClientId = ClientId,
             Credentials = User is null ? null : new MqttClientCredentials(User, Password is null ? null : Encoding.UTF8.GetBytes(Password)),
             CleanSession = isClean,
-            // Without it, MQTT 5 ends a session with its connection.
-            SessionExpiryInterval = IsVersion5 && !isClean ? SessionExpirySeconds : 0,
+            // Without it, MQTT 5 ends a session with its connection. The maximum means indefinitely.
+            SessionExpiryInterval = IsVersion5 && !isClean ? uint.MaxValue : 0,
             ReceiveMaximum = IsVersion5 ? MaxInFlight : (ushort)0,
             KeepAlivePeriod = TimeSpan.FromSeconds(KeepAliveSeconds),
             ProtocolVersion = IsVersion5 ? MqttProtocolVersion.V500 : MqttProtocolVersion.V311,

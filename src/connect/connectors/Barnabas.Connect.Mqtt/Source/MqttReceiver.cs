@@ -19,9 +19,13 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
     private Task _running = Task.CompletedTask;
     private IReadOnlyList<string> _subscribed = session.StoredFilters;
     private IReadOnlyList<string> _removed = session.RemovedFilters;
+    private bool _hasReportedExpiry;
 
     // Filters such as $share/group/a do not match topics literally.
     private bool _checksTopics = !isClean && !session.Filters.Any(filter => filter.StartsWith('$'));
+
+    /// <summary>Shows a loss of messages in the task's status.</summary>
+    public required Action<string?> Warns { get; init; }
 
     /// <summary>The disconnect reason, or null while connected.</summary>
     public string? WaitsFor { get; private set; }
@@ -102,12 +106,13 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
         );
         try
         {
-            if (!isClean && _subscribed.Count > 0 && !connection.ConnectResult.IsSessionPresent)
-                MqttLogMessages.SessionLost(logger, session.ClientId);
+            if (!isClean)
+                ReportSession(connection.ConnectResult);
             if (!options.IsVersion5 && connection.ConnectResult.IsSessionPresent)
                 replays.Expect(session.Filters.Except(_subscribed));
-            if (session.Filters.Count > 0)
-                await SubscribeAsync(connection, cancellationToken);
+            // Servers limit the number of filters in one request.
+            foreach (var filter in session.Filters)
+                await SubscribeAsync(connection, filter, cancellationToken);
             foreach (var filter in _subscribed.Except(session.Filters).Union(_removed))
                 await UnsubscribeAsync(connection, filter, cancellationToken);
             (_subscribed, _removed) = (session.Filters, []);
@@ -122,53 +127,68 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
         return connection;
     }
 
-    private async Task SubscribeAsync(MqttConnection connection, CancellationToken cancellationToken)
+    private void ReportSession(MqttClientConnectResult result)
     {
-        var subscription = new MqttClientSubscribeOptions
+        if (_subscribed.Count > 0 && !result.IsSessionPresent)
         {
-            TopicFilters =
-            [
-                .. session.Filters.Select(filter => new MqttTopicFilter
-                {
-                    Topic = filter,
-                    QualityOfServiceLevel = (MqttQualityOfServiceLevel)options.Qos,
-                    // A resumed session has already received the retained messages.
-                    RetainHandling =
-                        isClean || !options.IsVersion5 ? MqttRetainHandling.SendAtSubscribe : MqttRetainHandling.SendAtSubscribeIfNewSubscriptionOnly,
-                }),
-            ],
-        };
-        MqttClientSubscribeResult response;
-        try
-        {
-            response = await connection.Client.SubscribeAsync(subscription, cancellationToken);
-        }
-        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new MqttException($"{connection.Server}: the subscription was not acknowledged: {MqttConnection.ReasonOf(error)}");
+            MqttLogMessages.SessionLost(logger, session.ClientId);
+            Warns($"The MQTT server no longer had the session {session.ClientId} at {time.GetUtcNow():u}, so the messages that it had queued are lost.");
         }
 
-        foreach (var item in response.Items)
+        if (_hasReportedExpiry || result.SessionExpiryInterval is not (> 0 and < uint.MaxValue and uint seconds))
+            return;
+        _hasReportedExpiry = true;
+        MqttLogMessages.SessionExpires(logger, session.ClientId, seconds);
+    }
+
+    private async Task SubscribeAsync(MqttConnection connection, string filter, CancellationToken cancellationToken)
+    {
+        // Some servers ignore a request that exceeds their maximum QoS.
+        var qos = options.IsVersion5 ? Math.Min(options.Qos, (int)connection.ConnectResult.MaximumQoS) : options.Qos;
+        var subscription = new MqttTopicFilter
         {
-            if ((int)item.ResultCode >= 128)
-                throw new ConnectException($"The MQTT server refused the subscription to {item.TopicFilter.Topic}: {MqttText.DescribeCode(item.ResultCode)}.");
-            if ((int)item.ResultCode < options.Qos)
-                MqttLogMessages.LowerQuality(logger, item.TopicFilter.Topic, (int)item.ResultCode, options.Qos);
+            Topic = filter,
+            QualityOfServiceLevel = (MqttQualityOfServiceLevel)qos,
+            // A resumed session has already received the retained messages.
+            RetainHandling = isClean || !options.IsVersion5 ? MqttRetainHandling.SendAtSubscribe : MqttRetainHandling.SendAtSubscribeIfNewSubscriptionOnly,
+        };
+        var response = await RequestAsync(
+            $"{connection.Server}: the subscription to {filter} with QoS {qos} was not acknowledged",
+            limit => connection.Client.SubscribeAsync(new MqttClientSubscribeOptions { TopicFilters = [subscription] }, limit),
+            cancellationToken
+        );
+        var code = response.Items.Single().ResultCode;
+        if ((int)code >= 128)
+            throw new ConnectException($"The MQTT server refused the subscription to {filter}: {MqttText.DescribeCode(code)}.");
+        if ((int)code < options.Qos)
+            MqttLogMessages.LowerQuality(logger, filter, (int)code, options.Qos);
+    }
+
+    // MQTTnet applies no timeout if it gets a cancellation token.
+    private async Task<T> RequestAsync<T>(string failure, Func<CancellationToken, Task<T>> request, CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(options.ConnectTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        try
+        {
+            return await request(either.Token);
+        }
+        catch (Exception error)
+        {
+            // The library wraps a cancellation in its own exceptions.
+            cancellationToken.ThrowIfCancellationRequested();
+            var reason = limit.IsCancellationRequested ? $"no response within {options.ConnectTimeout}" : MqttConnection.ReasonOf(error);
+            throw new MqttException($"{failure}: {reason}") { IsOutage = limit.IsCancellationRequested };
         }
     }
 
     private async Task UnsubscribeAsync(MqttConnection connection, string filter, CancellationToken cancellationToken)
     {
-        MqttClientUnsubscribeResult response;
-        try
-        {
-            response = await connection.Client.UnsubscribeAsync(new MqttClientUnsubscribeOptions { TopicFilters = [filter] }, cancellationToken);
-        }
-        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new MqttException($"{connection.Server}: failed to unsubscribe from {filter}: {MqttConnection.ReasonOf(error)}");
-        }
-
+        var response = await RequestAsync(
+            $"{connection.Server}: failed to unsubscribe from {filter}",
+            limit => connection.Client.UnsubscribeAsync(new MqttClientUnsubscribeOptions { TopicFilters = [filter] }, limit),
+            cancellationToken
+        );
         if (response.Items.FirstOrDefault(item => (int)item.ResultCode >= 128) is { } refused)
             MqttLogMessages.UnsubscribeRefused(logger, session.ClientId, filter, MqttText.DescribeCode(refused.ResultCode));
         else

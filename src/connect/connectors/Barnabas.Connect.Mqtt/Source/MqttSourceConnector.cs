@@ -17,8 +17,6 @@ public sealed class MqttSourceConnector : SourceConnector
     internal const string AllFiltersKey = "mqtt.task.all.topics";
     internal const string TaskCountKey = "mqtt.task.count";
 
-    internal const uint DefaultSessionExpirySeconds = 24 * 60 * 60;
-
     internal static readonly ConfigDef Definition = new ConfigDef()
         .DefineTable(typeof(MqttSourceConnector).Assembly, "source.txt")
         .WithValidator(FiltersKey, new FilterValidator())
@@ -40,10 +38,7 @@ public sealed class MqttSourceConnector : SourceConnector
     public override Task StartAsync(ConnectorContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         _configs = configs;
-        var values = Definition.Parse(configs);
-        _filters = values.GetList(FiltersKey);
-        if (!values.IsGiven(CleanKey) && IsClean(values))
-            MqttLogMessages.CleanSession(context.Logger, context.Name);
+        _filters = Definition.Parse(configs).GetList(FiltersKey);
         return Task.CompletedTask;
     }
 
@@ -63,9 +58,6 @@ public sealed class MqttSourceConnector : SourceConnector
                 }),
         ];
     }
-
-    /// <summary>Whether sessions end with their connection. MQTT 3.1.1 has no expiry, so a persistent default would leave abandoned sessions.</summary>
-    internal static bool IsClean(ConfigValues values) => values.IsGiven(CleanKey) ? values.GetBoolean(CleanKey) : values.GetString("mqtt.version") != "5";
 
     private sealed class FilterValidator : ConfigValidator
     {

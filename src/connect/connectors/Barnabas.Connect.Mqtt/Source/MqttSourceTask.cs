@@ -38,9 +38,7 @@ public sealed class MqttSourceTask : SourceTask
         _maxMessageBytes = options.MaxMessageBytes;
         _isTolerant = configs.GetValueOrDefault("errors.tolerance") == "all";
         _buffer = new MessageBuffer(_logger, context.Skip);
-        var isClean = MqttSourceConnector.IsClean(values);
-        if (!values.IsGiven(MqttSourceConnector.CleanKey))
-            options = options with { SessionExpirySeconds = MqttSourceConnector.DefaultSessionExpirySeconds };
+        var isClean = values.GetBoolean(MqttSourceConnector.CleanKey);
         IReadOnlyList<MqttSession> sessions = [new MqttSession(options.ClientId, values.GetList(MqttSourceConnector.FiltersKey), [])];
 
         // A task configuration that an earlier release wrote has no task count. The connector replaces it when it starts.
@@ -61,7 +59,7 @@ public sealed class MqttSourceTask : SourceTask
 
         foreach (var session in sessions)
         {
-            var receiver = new MqttReceiver(options with { ClientId = session.ClientId }, session, isClean, _buffer, _time, _logger);
+            var receiver = new MqttReceiver(options with { ClientId = session.ClientId }, session, isClean, _buffer, _time, _logger) { Warns = context.Warns };
             await receiver.StartAsync(context.WaitsFor, cancellationToken);
             _receivers.Add(receiver);
         }
