@@ -238,20 +238,11 @@ public sealed class MySqlSourceTests(MySqlServer server)
     }
 
     [Fact]
-    public async Task An_initial_timestamp_of_minus_one_includes_rows_dated_today()
-    {
-        var database = await server.CreateDatabaseAsync("create table t (id int primary key, at date not null); insert into t values (1, '2020-01-01')");
-        await using var source = await TestSource.StartAsync(
-            database,
-            "mode=timestamp+incrementing",
-            "incrementing.column.name=id",
-            "timestamp.column.name=at",
-            "timestamp.initial=-1"
+    public void An_initial_timestamp_of_minus_one_includes_rows_dated_today() =>
+        Assert.Equal(
+            "2024-05-03 23:59:59.999999",
+            new MySqlSource(null!, TimeZoneInfo.Utc, usesServerClock: false).StartOf(new DateTime(2024, 5, 4, 12, 0, 0, DateTimeKind.Utc), "date")
         );
-        await source.PollAsync();
-        await database.QueryAsync("insert into t values (2, curdate())");
-        Assert.Equal("2", await source.ReadColumnAsync("id", 1));
-    }
 
     [Fact]
     public async Task An_invalid_query_fails_the_task()

@@ -30,14 +30,19 @@ public sealed class MySqlUserVariableTests(MySqlServer server)
     }
 
     [Fact]
-    public async Task A_variable_keeps_its_value_for_more_than_100_polls_and_the_status_names_the_rounded_column()
+    public async Task A_variable_keeps_its_value_for_more_than_100_polls()
     {
         var database = await server.CreateDatabaseAsync(Table);
-        await using var source = await StartAsync(database, "set @n = coalesce(@n, 0) + 1; select @n, f, d from t where id = 2", "poll.interval.ms=0");
+        await using var source = await StartAsync(database, "set @n = coalesce(@n, 0) + 1; select @n, d from t where id = 2", "poll.interval.ms=0");
         Assert.Equal(string.Join(',', Enumerable.Range(1, 102)), await source.ReadColumnAsync("@n", 102));
         Assert.Equal(12345.67f, (await source.ReadAsync(1))[0].Get("d"));
-        Assert.StartsWith("The FLOAT values of f are rounded", source.Warning, StringComparison.Ordinal);
-        Assert.Contains("CAST(f AS DOUBLE)", source.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_query_whose_variables_would_round_a_FLOAT_fails_the_task()
+    {
+        await using var source = await StartAsync(await server.CreateDatabaseAsync(Table), "select @n := 1, f from t");
+        Assert.Contains("CAST(f AS DOUBLE)", (await Assert.ThrowsAsync<ConnectException>(source.PollAsync)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

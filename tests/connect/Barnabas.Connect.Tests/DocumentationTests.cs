@@ -54,7 +54,7 @@ public sealed partial class DocumentationTests
     [InlineData(
         "io.confluent.connect.jdbc.JdbcSourceConnector",
         "connection.url connection.user connection.password connection.attempts=3 connection.backoff.ms=10000 dialect.name mode "
-            + "incrementing.column.name timestamp.column.name timestamp.initial timestamp.delay.interval.ms=0 timestamp.granularity=connect_logical "
+            + "incrementing.column.name timestamp.column.name timestamp.initial timestamp.delay.interval.ms timestamp.granularity=connect_logical "
             + "table.whitelist table.blacklist table.include.list table.exclude.list table.types=TABLE table.poll.interval.ms=60000 schema.pattern "
             + "catalog.pattern query query.suffix quote.sql.identifiers=ALWAYS validate.non.null=true topic.prefix poll.interval.ms=5000 "
             + "batch.max.rows=1000 numeric.mapping db.timezone=UTC transaction.isolation.mode"

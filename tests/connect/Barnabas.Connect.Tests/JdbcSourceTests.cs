@@ -27,7 +27,7 @@ public sealed class JdbcSourceTests(PostgreSql server)
             """
             create table t(id int primary key); insert into t select generate_series(1, 100);
             create table broken(at int); insert into broken values (50);
-            create function checked(id int) returns int language plpgsql as $$ begin if id = (select at from broken) then raise 'the disk is on fire'; end if; return id; end $$;
+            create function checked(id int) returns int stable language plpgsql as $$ begin if id = (select at from broken) then raise 'the disk is on fire'; end if; return id; end $$;
             create view v as select id, checked(id) as n from t order by id
             """
         );

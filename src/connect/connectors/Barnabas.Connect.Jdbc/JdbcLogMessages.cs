@@ -70,12 +70,9 @@ internal static partial class JdbcLogMessages
     )]
     public static partial void SpecialDateReplaced(ILogger logger, string column, string table, object value);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The source cannot read {Table} exactly. {Reason}")]
-    public static partial void PrecisionLost(ILogger logger, string table, string reason);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "The source can read wrong values. {Reason}")]
     public static partial void MayComputeWrongValues(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The source can miss rows of {Table}: {Reason}.")]
-    public static partial void MayMissRows(ILogger logger, string table, string reason);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
+    public static partial void SourceProblem(ILogger logger, string problem);
 }

@@ -20,7 +20,13 @@ internal sealed class TestSource : IAsyncDisposable
 
     public static Task<TestSource> StartAsync(TestDatabase database, params string[] settings) => ResumeAsync(database, null, settings);
 
-    public static async Task<TestSource> ResumeAsync(TestDatabase database, IReadOnlyDictionary<string, object?>? offset, params string[] settings)
+    public static Task<TestSource> ResumeAsync(TestDatabase database, IReadOnlyDictionary<string, object?>? offset, params string[] settings)
+    {
+        string[] defaults = ["connection.attempts=1", "mode=bulk", "topic.prefix=p", "poll.interval.ms=10", $"tables={database.Name}.t"];
+        return ResumeAsync(database.Config([.. defaults, .. settings]), offset);
+    }
+
+    public static async Task<TestSource> ResumeAsync(Dictionary<string, string> config, IReadOnlyDictionary<string, object?>? offset)
     {
         var source = new TestSource();
         var context = new SourceTaskContext
@@ -30,10 +36,10 @@ internal sealed class TestSource : IAsyncDisposable
             Offsets = new OneOffset(offset),
             Time = TimeProvider.System,
             Logger = source.Log,
+            RegistersSchemas = config.ContainsKey("value.converter.schema.registry.url"),
             Warns = warning => source.Warning = warning,
         };
-        string[] defaults = ["connection.attempts=1", "mode=bulk", "topic.prefix=p", "poll.interval.ms=10", $"tables={database.Name}.t"];
-        await source._task.StartAsync(context, database.Config([.. defaults, .. settings]), CancellationToken.None);
+        await source._task.StartAsync(context, config, CancellationToken.None);
         return source;
     }
 

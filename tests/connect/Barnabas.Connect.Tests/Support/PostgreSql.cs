@@ -120,6 +120,8 @@ public sealed class PostgreSql : IAsyncDisposable
                     _folder,
                     "-c",
                     "fsync=off",
+                    "-c",
+                    "max_prepared_transactions=10",
                 ]
             )
         )!;

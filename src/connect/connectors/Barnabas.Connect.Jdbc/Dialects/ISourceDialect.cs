@@ -56,7 +56,17 @@ public interface ISourceDialect
 /// <summary>The configurable mappings from column types to Connect types.</summary>
 /// <param name="Numbers">The mapping of fixed-precision numbers.</param>
 /// <param name="Timestamps">The mapping of timestamps.</param>
-public sealed record ValueMapping(NumericMapping Numbers, TimestampGranularity Timestamps);
+public sealed record ValueMapping(NumericMapping Numbers, TimestampGranularity Timestamps)
+{
+    /// <summary>The SQL types of the columns in which milliseconds could merge distinct keys, by name.</summary>
+    internal IReadOnlyDictionary<string, string>? KeyColumns { get; init; }
+
+    /// <summary>Whether a time in a column must keep its microseconds.</summary>
+    /// <param name="column">The column's name.</param>
+    /// <param name="defaultTicks">The resolution of a type that declares no precision.</param>
+    internal bool NeedsMicroseconds(string column, long defaultTicks) =>
+        KeyColumns?.GetValueOrDefault(column) is { } type && (TimestampColumn.TicksPerUnitOf(type) ?? defaultTicks) < TimeSpan.TicksPerMillisecond;
+}
 
 /// <summary>A column of a result.</summary>
 /// <param name="Name">Its name.</param>

@@ -24,7 +24,7 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
     private int _statements;
     private TimeSpan _sessionOffset;
     private TimeSpan _setback;
-    private bool _isOffsetFresh;
+    private DbConnection? _pinned;
     private bool _isPrepared;
     private MySqlDbType[] _types = [];
 
@@ -56,9 +56,9 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
         RejectPlaceholders(command.CommandText);
 
         // The operands of the command were converted with the offset that NowAsync fixed.
-        if (!_isOffsetFresh)
+        if (_pinned != command.Connection)
             await NowAsync(command.Connection!, cancellationToken);
-        _isOffsetFresh = false;
+        _pinned = null;
 
         // The text protocol rounds FLOAT to six digits; the binary protocol of prepared statements does not.
         _isPrepared = true;
@@ -72,6 +72,8 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
     public RowReader ReaderFor(DbDataReader reader, string schemaName, ValueMapping mapping, IReadOnlySet<string> required)
     {
         var columns = ColumnsOf(reader);
+        if (!_isPrepared && DescribeRounding(columns) is { } rounding)
+            throw new ConnectException(rounding);
         _types = [.. columns.Select(column => column.ProviderType)];
         var types = new MySqlTypes(options, mapping, zone, _sessionOffset);
         var builder = SchemaBuilder.Struct().Named(schemaName);
@@ -79,11 +81,13 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
         foreach (var column in columns)
         {
             var type = types.Of(column);
+            if (mapping.NeedsMicroseconds(column.ColumnName, TimeSpan.TicksPerSecond))
+                type = TimestampColumn.WithMicroseconds(type);
             builder.Field(column.ColumnName, type.Schema.Optional(!required.Contains(column.ColumnName) || types.MayBecomeNull(column)).Build());
             readers.Add(type.Read);
         }
 
-        return new RowReader(builder.Build(), readers) { Warning = _isPrepared ? null : DescribeRounding(columns) };
+        return new RowReader(builder.Build(), readers);
     }
 
     public string AddText(DbCommand command, string value) => MySqlText.AddParameter(command, value);
@@ -105,13 +109,24 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
             }
         );
 
+    /// <summary>Converts a time that the session has returned to an operand that stays valid if the session's UTC offset changes.</summary>
+    public string OperandOf(string time, string typeName) =>
+        typeName is "timestamp" or "" && DateTime.TryParse(time, CultureInfo.InvariantCulture, out var local) ? TimeOf(local - _sessionOffset) : time;
+
+    /// <summary>Gives another connection the UTC offset of the task's own.</summary>
+    public Task PinOffsetAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        var offset = (_sessionOffset < TimeSpan.Zero ? "-" : "+") + _sessionOffset.ToString(@"hh\:mm", CultureInfo.InvariantCulture);
+        return MySqlSession.ExecuteAsync(connection, $"SET time_zone = '{offset}'", cancellationToken);
+    }
+
     public Task<DateTime> NowAsync(DbConnection connection, CancellationToken cancellationToken) =>
         ((ISourceDialect)this).DelayedNowAsync(connection, TimeSpan.Zero, cancellationToken);
 
     async Task<DateTime> ISourceDialect.DelayedNowAsync(DbConnection connection, TimeSpan delay, CancellationToken cancellationToken)
     {
         var session = await MySqlSession.RefreshForReadAsync(connection, delay, cancellationToken);
-        (_sessionOffset, _setback, _isOffsetFresh) = (session.Offset, session.Setback, true);
+        (_sessionOffset, _setback, _pinned) = (session.Offset, session.Setback, connection);
         return session.UtcNow - delay;
     }
 
@@ -134,8 +149,7 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
     public string TimeOf(DateTime instant) => Format(instant) + "Z";
 
     // Columns have no fractional seconds by default, so rows with the current second's timestamp can still be written.
-    public string EndOf(DateTime now, string typeName) =>
-        typeName == "date" ? Format(LocalTime(now).Date.AddDays(1)) : TimeIn(WallClock.WholeSecond(now), typeName);
+    public string EndOf(DateTime now, string typeName) => typeName == "date" ? Format(LocalTime(now).Date) : TimeIn(WallClock.WholeSecond(now), typeName);
 
     public string StartOf(DateTime now, string typeName) =>
         typeName == "date" ? Format(LocalTime(now).Date.AddMicroseconds(-1)) : TimeIn(WallClock.WholeSecond(now).AddMicroseconds(-1), typeName);
@@ -153,7 +167,7 @@ internal sealed class MySqlSource(MySqlOptions options, TimeZoneInfo zone, bool 
 
     private static string? DescribeRounding(List<MySqlDbColumn> columns) =>
         columns.FindAll(column => column is { ProviderType: MySqlDbType.Float, NumericScale: not < UnspecifiedScale }) is [var first, ..] rounded
-            ? $"The FLOAT values of {string.Join(", ", rounded.Select(column => column.ColumnName))} are rounded to six significant digits, because the "
+            ? $"The FLOAT values of {string.Join(", ", rounded.Select(column => column.ColumnName))} would be rounded to six digits, because the "
                 + $"query's user variables prevent a prepared statement. Remove the variables, or select CAST({first.ColumnName} AS DOUBLE)."
             : null;
 

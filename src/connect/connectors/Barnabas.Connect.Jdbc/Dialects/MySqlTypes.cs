@@ -67,7 +67,10 @@ internal sealed class MySqlTypes(MySqlOptions options, ValueMapping mapping, Tim
             MySqlDbType.Year when options.ReadsYearAsDate => new(LogicalTypes.DateBuilder(), reader => Year(reader.GetInt32(at), name)),
             MySqlDbType.Year => Plain(SchemaType.Int16, reader => (short)reader.GetInt32(at)),
             MySqlDbType.Date => new(LogicalTypes.DateBuilder(), reader => Date((MySqlDateTime)reader.GetValue(at), name)),
-            MySqlDbType.Time => new(LogicalTypes.TimeBuilder(), reader => Time((TimeSpan)reader.GetValue(at))),
+            MySqlDbType.Time => new(LogicalTypes.TimeBuilder(), reader => Time((TimeSpan)reader.GetValue(at)))
+            {
+                ReadExact = reader => DateTime.UnixEpoch + (TimeSpan)reader.GetValue(at),
+            },
             MySqlDbType.DateTime or MySqlDbType.Timestamp => TimestampColumn.Of(
                 reader => Instant((MySqlDateTime)reader.GetValue(at), column),
                 mapping.Timestamps,

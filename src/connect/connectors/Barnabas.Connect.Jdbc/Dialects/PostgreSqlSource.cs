@@ -62,6 +62,8 @@ internal sealed class PostgreSqlSource(TimeZoneInfo zone) : ISourceDialect
         {
             var id = result.GetDataTypeOID(at);
             var type = PostgreSqlTypes.Of(at, id, result.GetDataTypeName(at), _elements.GetValueOrDefault(id), mapping, zone);
+            if (mapping.NeedsMicroseconds(result.GetName(at), TimeSpan.TicksPerMicrosecond))
+                type = TimestampColumn.WithMicroseconds(type);
             builder.Field(result.GetName(at), type.Schema.Optional(!required.Contains(result.GetName(at))).Build());
             columns.Add(type.Read);
         }
@@ -87,8 +89,8 @@ internal sealed class PostgreSqlSource(TimeZoneInfo zone) : ISourceDialect
     // A column without a time zone ignores the offset in this text.
     public string TimeOf(DateTime instant) => WallClock.LowerBound(instant, zone).ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    // Add a day for a date column, so that today's rows are included.
-    public string EndOf(DateTime now, string typeName) => TimeOf(typeName == "date" ? now.AddDays(1) : now);
+    // A date column ignores the time in this text, so the current day is excluded.
+    public string EndOf(DateTime now, string typeName) => TimeOf(now);
 
     public DateTime? InstantOf(string time)
     {

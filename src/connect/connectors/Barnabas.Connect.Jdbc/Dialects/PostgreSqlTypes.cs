@@ -5,7 +5,11 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>A column's schema, and how its values are read.</summary>
-internal sealed record ColumnType(SchemaBuilder Schema, Func<DbDataReader, object> Read);
+internal sealed record ColumnType(SchemaBuilder Schema, Func<DbDataReader, object> Read)
+{
+    /// <summary>Reads a time of day without truncating it to milliseconds; null for other types.</summary>
+    public Func<DbDataReader, object>? ReadExact { get; init; }
+}
 
 /// <summary>The element type of an array.</summary>
 /// <param name="Type">The type's OID, or the base type's OID for a domain.</param>
@@ -69,7 +73,10 @@ internal static class PostgreSqlTypes
             Money => NumericColumn.Of(MoneyDigits, MoneyScale, mapping.Numbers, reader => reader.GetDecimal(at).ToString("F2", CultureInfo.InvariantCulture)),
             Numeric => NumericColumn.Of(typeName, mapping.Numbers, reader => reader.GetString(at)),
             Date => new(LogicalTypes.DateBuilder(), reader => Day(reader.GetFieldValue<int>(at))),
-            Time => new(LogicalTypes.TimeBuilder(), reader => DateTime.UnixEpoch.AddMilliseconds(reader.GetFieldValue<long>(at) / MicrosecondsPerMillisecond)),
+            Time => new(LogicalTypes.TimeBuilder(), reader => DateTime.UnixEpoch.AddMilliseconds(reader.GetFieldValue<long>(at) / MicrosecondsPerMillisecond))
+            {
+                ReadExact = reader => DateTime.UnixEpoch.AddTicks(reader.GetFieldValue<long>(at) * TimeSpan.TicksPerMicrosecond),
+            },
             TimeTz => new(LogicalTypes.TimeBuilder(), reader => TimeWithZone(reader.GetString(at))),
             Timestamp => TimestampColumn.Of(reader => Instant(reader.GetFieldValue<long>(at), zone, ""), mapping.Timestamps, zone),
             TimestampTz => TimestampColumn.Of(reader => Instant(reader.GetFieldValue<long>(at), TimeZoneInfo.Utc, "+00"), mapping.Timestamps, zone),

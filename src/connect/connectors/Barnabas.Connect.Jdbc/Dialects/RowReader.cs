@@ -22,11 +22,8 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     /// <summary>Whether a NOT NULL column returned null, which means that the table was altered.</summary>
     public bool IsOutdated { get; private set; }
 
-    /// <summary>If set, a special date is replaced so that its field keeps its type. Receives the column and the date's text.</summary>
-    internal Action<string, object>? SpecialDateReplaced { get; set; }
-
-    /// <summary>Describes the columns whose values lose precision, and the remedy; null if there are none.</summary>
-    internal string? Warning { get; init; }
+    /// <summary>Receives the column and the text of an infinite or zero date. If it returns true, the date is replaced so that its field keeps its type.</summary>
+    internal Func<string, object, bool>? ReplacesSpecialDate { get; set; }
 
     /// <summary>Reads the current row.</summary>
     /// <exception cref="DataException">A value does not fit its column's schema.</exception>
@@ -49,11 +46,8 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     private object? ValueOf(DbDataReader reader, int column)
     {
         var value = reader.IsDBNull(column) ? DBNull.Value : _columns[column](reader);
-        if (value is OtherValue { Nearest: { } nearest } special && SpecialDateReplaced is not null)
-        {
-            SpecialDateReplaced(_fields[column].Name, special.Value);
+        if (value is OtherValue { Nearest: { } nearest } special && ReplacesSpecialDate?.Invoke(_fields[column].Name, special.Value) == true)
             value = special.IsAbsent && _fields[column].Schema.IsOptional ? DBNull.Value : nearest;
-        }
         return value is DBNull ? null : value;
     }
 

@@ -28,6 +28,8 @@ internal sealed class SqliteSource(TimeZoneInfo zone) : ISourceDialect
         for (var at = 0; at < reader.FieldCount; at++)
         {
             var type = SqliteTypes.Of(at, reader.GetDataTypeName(at).ToUpperInvariant(), mapping.Timestamps, zone);
+            if (mapping.NeedsMicroseconds(reader.GetName(at), TimeSpan.TicksPerMicrosecond))
+                type = TimestampColumn.WithMicroseconds(type);
             builder.Field(reader.GetName(at), type.Schema.Optional(!required.Contains(reader.GetName(at))).Build());
             columns.Add(type.Read);
         }
@@ -56,7 +58,8 @@ internal sealed class SqliteSource(TimeZoneInfo zone) : ISourceDialect
     public string TimeOf(DateTime instant) => SqliteTypes.TextOf(WallClock.LowerBound(instant, zone).DateTime, TimeZoneInfo.Utc);
 
     // CURRENT_TIMESTAMP has no fractional seconds, so rows with the current second's timestamp can still be written.
-    public string EndOf(DateTime now, string typeName) => TimeOf(WallClock.WholeSecond(now).AddMilliseconds(-1));
+    public string EndOf(DateTime now, string typeName) =>
+        typeName.Equals("date", StringComparison.OrdinalIgnoreCase) ? TimeOf(now).Split(' ')[0] : TimeOf(WallClock.WholeSecond(now).AddMilliseconds(-1));
 
     public DateTime? InstantOf(string time) => SqliteTypes.InstantOf(time, zone);
 

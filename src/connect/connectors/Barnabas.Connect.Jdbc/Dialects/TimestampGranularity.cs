@@ -51,6 +51,25 @@ internal static class TimestampColumn
             _ => new(LogicalTypes.TimestampBuilder(), read),
         };
 
+    /// <summary>Returns the resolution that a type such as <c>timestamp(3)</c> declares, or null.</summary>
+    public static long? TicksPerUnitOf(string sqlType) =>
+        sqlType.Split('(', ')') is [_, [>= '0' and <= '6' and var digits], ..] ? TimeSpan.TicksPerSecond / (long)Math.Pow(10, digits - '0') : null;
+
+    /// <summary>Changes a Timestamp or Time to Debezium's type with microseconds, whose name tells a sink the unit. Returns other types unchanged.</summary>
+    public static ColumnType WithMicroseconds(ColumnType type) =>
+        type.Schema.Build().Name switch
+        {
+            LogicalTypes.Timestamp => Micros("io.debezium.time.MicroTimestamp", type.Read),
+            LogicalTypes.Time => Micros("io.debezium.time.MicroTime", type.ReadExact ?? type.Read),
+            _ => type,
+        };
+
+    private static ColumnType Micros(string name, Func<DbDataReader, object> read) =>
+        Of(read, TimestampGranularity.MicrosLong, TimeZoneInfo.Utc) with
+        {
+            Schema = SchemaBuilder.OfType(SchemaType.Int64).Named(name),
+        };
+
     private static ColumnType As(SchemaType type, Func<DbDataReader, object> read, Func<DateTime, object> give) => new(SchemaBuilder.OfType(type), reader =>
         {
             var value = read(reader);

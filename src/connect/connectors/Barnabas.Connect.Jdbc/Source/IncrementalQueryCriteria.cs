@@ -3,10 +3,12 @@ using System.Data.Common;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.Jdbc.Source.Horizons;
 
 namespace Barnabas.Connect.Jdbc.Source;
 
@@ -56,8 +58,7 @@ internal sealed partial class IncrementalQueryCriteria
     private readonly string _name;
     private readonly string? _incrementing;
     private readonly IReadOnlyList<string> _times = [];
-    private readonly string _timeType = "";
-    private readonly bool _hasWholeSeconds;
+    private readonly long _ticksPerUnit = 1;
     private readonly IReadOnlyList<string>? _keys;
     private readonly IReadOnlyList<string> _keyTypes = [];
     private readonly Dictionary<string, string> _qualified = [];
@@ -80,6 +81,9 @@ internal sealed partial class IncrementalQueryCriteria
                 : columns.FirstOrDefault(column => column.IsAutoIncrement)
                     ?? throw new ConnectException($"incrementing.column.name is empty, and {name} has no auto-increment column: specify the column.");
             _incrementing = incrementing.Name;
+            HasUniqueIds = incrementing.IsPrimaryKey && columns.Count(column => column.IsPrimaryKey) == 1;
+            AutoIncrementColumn = _mode == SourceMode.Incrementing && incrementing.IsAutoIncrement ? _incrementing : null;
+            IsNullable = incrementing.IsNullable;
             if (TextTypes.Contains(incrementing.TypeName.Split('(', ' ')[0]))
             {
                 throw new ConnectException(
@@ -103,8 +107,13 @@ internal sealed partial class IncrementalQueryCriteria
         }
 
         _times = [.. times.Select(column => column.Name)];
-        _timeType = times.TrueForAll(column => column.TypeName == times[0].TypeName) ? times[0].TypeName : "";
-        _hasWholeSeconds = times.Exists(column => column.SqlType.Contains("(0)", StringComparison.Ordinal));
+        TimeType = times.TrueForAll(column => column.TypeName == times[0].TypeName) ? times[0].TypeName : "";
+        _ticksPerUnit = times.Max(column => TimestampColumn.TicksPerUnitOf(column.SqlType) ?? 1);
+        IsNullable = times.TrueForAll(column => column.IsNullable);
+        var identity = columns.Where(column => column.IsPrimaryKey || column.Name == _incrementing).ToList();
+        if (identity.Count == 0)
+            identity.AddRange(columns.Where(column => column.TypeName.Contains("int", StringComparison.OrdinalIgnoreCase)).Take(1));
+        IdentityColumns = [.. identity.Select(column => dialect.Quote(column.Name))];
         if (_mode != SourceMode.Timestamp)
             return;
         var keys = columns.Where(column => column.IsPrimaryKey).ToList();
@@ -123,60 +132,73 @@ internal sealed partial class IncrementalQueryCriteria
     /// <summary>Whether the criteria use a timestamp, which requires the database's current time.</summary>
     public bool HasTime => _times.Count > 0;
 
+    /// <summary>The type of the timestamp columns; empty if they differ.</summary>
+    public string TimeType { get; } = "";
+
+    /// <summary>The time, or else the incrementing column, as an expression of the result's columns.</summary>
+    public string LeadingColumn => HasTime ? Coalesce(_times.Select(_dialect.Quote)) : _dialect.Quote(_incrementing!);
+
+    /// <summary>Whether <see cref="LeadingColumn"/> can be NULL.</summary>
+    public bool IsNullable { get; }
+
+    /// <summary>Whether the incrementing column is the primary key.</summary>
+    public bool HasUniqueIds { get; }
+
+    /// <summary>The column of <c>mode=incrementing</c> if the database generates its values; otherwise null.</summary>
+    public string? AutoIncrementColumn { get; }
+
+    /// <summary>The quoted columns that tell rows with the same time apart: the key, or else the first integer column.</summary>
+    public IReadOnlyList<string> IdentityColumns { get; } = [];
+
+    private string KeyColumns => string.Join(", ", (_keys ?? []).Select(_dialect.Quote));
+
     /// <summary>Checks that the incrementing and timestamp columns are NOT NULL (<c>validate.non.null</c>).</summary>
     /// <exception cref="ConnectException">The columns are nullable.</exception>
     public void RequireValues(IReadOnlyList<ColumnDefinition> columns)
     {
-        bool IsNullable(string name) => columns.First(column => column.Name == name).IsNullable;
-        if (_incrementing is not null && IsNullable(_incrementing))
+        if (_incrementing is not null && columns.First(column => column.Name == _incrementing).IsNullable)
             throw new ConnectException(
                 $"Cannot make incremental queries using incrementing column {_incrementing} on {_name} because this column is nullable."
             );
-        if (HasTime && _times.All(IsNullable))
+        if (HasTime && IsNullable)
             throw new ConnectException(
                 $"Cannot make incremental queries using timestamp columns {string.Join(',', _times)} on {_name} because all of these columns are nullable."
             );
     }
 
-    /// <summary>Returns the ways in which these criteria can miss rows without a sign of it.</summary>
-    public IEnumerable<string> FindGaps(JdbcSourceConfig config, IReadOnlyList<ColumnDefinition> columns, bool isTable)
+    /// <summary>Describes how the timestamp column's type or format delays or misses rows; null if it does not.</summary>
+    public string? DescribeTimeColumn(TablePosition last)
     {
-        if (_mode == SourceMode.Incrementing)
-            yield return "mode=incrementing does not see a row that commits after a row with a higher ID, or that reuses an ID. If several sessions write "
-                + "to the table, use mode=timestamp+incrementing with timestamp.delay.interval.ms, or change data capture";
-        if (HasTime && !config.Values.IsGiven("timestamp.delay.interval.ms"))
-            yield return "a row can commit after the source has passed its timestamp. Set timestamp.delay.interval.ms to the duration of the longest "
-                + "transaction, and db.timezone to the zone of the column, or use change data capture";
-        var times = columns.Where(column => _times.Contains(column.Name)).ToList();
-        if (isTable && (columns.Any(column => column.Name == _incrementing && column.IsNullable) || (HasTime && times.TrueForAll(column => column.IsNullable))))
-            yield return "rows whose offset columns are NULL are not read";
-        if (times.Find(column => column.TypeName.Equals("date", StringComparison.OrdinalIgnoreCase)) is { } date)
-            yield return $"the timestamp column {date.Name} is a DATE, so later changes on the same day are not read";
-        if (times.Find(column => TextTypes.Contains(column.TypeName.Split('(', ' ')[0])) is { } text)
-            yield return $"the timestamp column {text.Name} is compared as text, so all of its values must have the same format";
+        if (TimeType.Equals("date", StringComparison.OrdinalIgnoreCase))
+            return $"reads the rows of a day only after its end, because {_times[0]} is a DATE";
+        return HasTime && last.Time is { } time && !SortableTime().IsMatch(time)
+            ? $"can miss rows, because {_times[0]} has the value {time}, which does not sort by time. Store it as yyyy-MM-dd HH:mm:ss"
+            : null;
     }
 
     /// <summary>Builds the WHERE and ORDER BY clauses that select the rows after a position.</summary>
+    public string Condition(DbCommand command, TablePosition last, ReadBound bound)
+    {
+        string[] order = [HasTime ? Coalesce(_times.Select(Reference)) : "", _incrementing is null ? "" : Reference(_incrementing), KeyColumns];
+        return $"{Where(command, last, bound)} ORDER BY {string.Join(", ", order.Where(part => part.Length > 0))} ASC";
+    }
+
+    /// <summary>Builds the WHERE clause that selects the rows after a position.</summary>
     /// <param name="command">Receives the parameters.</param>
     /// <param name="last">The last row that was read.</param>
-    /// <param name="end">The exclusive upper bound on timestamps.</param>
-    public string Condition(DbCommand command, TablePosition last, DateTime end)
+    /// <param name="bound">The upper bound.</param>
+    public string Where(DbCommand command, TablePosition last, ReadBound bound)
     {
         var number = _incrementing is null ? "" : Reference(_incrementing);
-        if (_mode == SourceMode.Bulk)
-            return "";
-        if (_mode == SourceMode.Incrementing)
-            return $"WHERE {number} {(last.Incrementing is { } known ? "> " + _dialect.AddParameter(command, known) : "IS NOT NULL")} ORDER BY {number} ASC";
-        var time = _times.Count == 1 ? Reference(_times[0]) : $"COALESCE({string.Join(',', _times.Select(Reference))})";
-        var keys = string.Join(", ", (_keys ?? []).Select(_dialect.Quote));
+        if (!HasTime)
+            return $"WHERE {number} {(last.Incrementing is { } known ? "> " + _dialect.AddParameter(command, known) : "IS NOT NULL")}{Below(number, "bigint")}";
+        var (time, keys) = (Coalesce(_times.Select(Reference)), KeyColumns);
 
-        // Rows with the timestamp of the current second can still be written.
-        if (_hasWholeSeconds)
-            end = WallClock.WholeSecond(end);
-        var condition = $"WHERE {time} < {AddOperand(command, Dialect.EndOf(end, _timeType), _timeType)}";
+        // A column rounds its values, so rows with the current value can still be written.
+        var condition = $"WHERE {time} < {AddOperand(command, Dialect.EndOf(Truncate(bound.End), TimeType), TimeType)}{Below(time, TimeType)}";
         if (last.Time is not null)
         {
-            var begin = AddOperand(command, last.Time, _timeType);
+            var begin = AddOperand(command, last.Time, TimeType);
             condition += (last, keys) switch
             {
                 ({ Incrementing: { } behind }, _) when _incrementing is not null =>
@@ -190,14 +212,17 @@ internal sealed partial class IncrementalQueryCriteria
             };
         }
 
-        return $"{condition} ORDER BY {string.Join(", ", new[] { time, number, keys }.Where(part => part.Length > 0))} ASC";
+        return condition;
+
+        string Below(string column, string type) =>
+            bound.Value is null ? "" : $" AND {column} {(bound.IsInclusive ? "<=" : "<")} {AddOperand(command, bound.Value, type)}";
     }
 
     /// <summary>Returns the time to store in the initial offset if <c>timestamp.initial=-1</c> (start at the current time).</summary>
     public string StartOf(DateTime now) =>
-        Dialect is ITypedOperands typed
-            ? typed.StartOf(now, _timeType)
-            : Dialect.TimeOf(_hasWholeSeconds ? WallClock.WholeSecond(now).AddMicroseconds(-1) : now);
+        Dialect is ITypedOperands typed ? typed.StartOf(now, TimeType)
+        : TimeType.Equals("date", StringComparison.OrdinalIgnoreCase) ? Dialect.TimeOf(now.AddDays(-1))
+        : Dialect.TimeOf(_ticksPerUnit > 1 ? Truncate(now).AddMicroseconds(-1) : now);
 
     /// <summary>Returns the offset of a row.</summary>
     public RowOffset OffsetOf(Struct row, string? time) => new(this, _incrementing is null ? null : NumberOf(row), time, _keys is { Count: > 0 } ? row : null);
@@ -218,6 +243,13 @@ internal sealed partial class IncrementalQueryCriteria
     public string KeyOf(Struct row) => JsonSerializer.Serialize([.. _keys!.Select(name => ValueText.Of(row.Get(name)!))], KeyJson.Default.ListString);
 
     private static List<string> ValuesOf(string key) => JsonSerializer.Deserialize(key, KeyJson.Default.ListString)!;
+
+    [GeneratedRegex(@"^(?:\d{4}-\d\d-\d\d|-?[\d.]+$|-infinity$)")]
+    private static partial Regex SortableTime();
+
+    private static string Coalesce(IEnumerable<string> columns) => columns.ToList() is [var only] ? only : $"COALESCE({string.Join(',', columns)})";
+
+    private DateTime Truncate(DateTime time) => time.AddTicks(-(time.Ticks % _ticksPerUnit));
 
     private string Reference(string column) => _qualified.TryGetValue(column, out var qualified) ? qualified : _dialect.Quote(column);
 

@@ -98,6 +98,15 @@ internal sealed class JdbcSourceConfig
             _ => null,
         };
 
+    /// <summary>The mapping of a table's rows. Unless <c>timestamp.granularity</c> is set, the times in its primary key keep their microseconds.</summary>
+    public ValueMapping MappingOf(IReadOnlyList<ColumnDefinition> columns) =>
+        Values.IsGiven("timestamp.granularity")
+            ? Mapping
+            : Mapping with
+            {
+                KeyColumns = columns.Where(column => column.IsPrimaryKey).ToDictionary(column => column.Name, column => column.SqlType),
+            };
+
     /// <summary>The incrementing column of a table, or of the query; empty for the auto-increment column.</summary>
     public string IncrementingColumnOf(TableId? table) => Mapped("incrementing.column.mapping", table) ?? Values.GetString("incrementing.column.name");
 

@@ -150,10 +150,13 @@ public sealed class JdbcSourceTask : SourceTask
             if (query.IsMissing)
                 return Pause(query, $"The table {query.Name} no longer exists. If it reappears, reading resumes from the last offset");
             (query.IsPaused, query.HasSucceeded) = (false, true);
-            _context!.Partitions.Resume(query.Partition);
+            if (!hasMore && query.Wait.Reason is { } blocked)
+                _context!.Partitions.Pause(query.Partition, blocked);
+            else
+                _context!.Partitions.Resume(query.Partition);
             if (hasMore)
                 return records;
-            query.Due = _time.GetTimestamp() + (long)(_config.Values.GetInt("poll.interval.ms") / 1000.0 * _time.TimestampFrequency);
+            query.Due = _time.GetTimestamp() + (long)(query.Wait.Backoff.TotalSeconds * _time.TimestampFrequency);
             if (_dialect!.Source.NeedsNewConnection)
                 await DisconnectAsync();
             return records;
@@ -282,8 +285,9 @@ public sealed class JdbcSourceTask : SourceTask
         if (tables.Count == 0)
             tables.Add(null);
         var offsets = await _context!.Offsets.ReadAsync([.. tables.Select(TableQuery.PartitionOf)], cancellationToken);
+        var warnings = new SourceWarnings(_context);
         for (var i = 0; i < tables.Count; i++)
-            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context));
+            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context, warnings));
     }
 
     private async Task DropConnectionAsync(TableQuery query)

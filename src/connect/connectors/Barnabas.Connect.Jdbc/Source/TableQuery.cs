@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.Jdbc.Source.Horizons;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 
@@ -10,7 +11,14 @@ namespace Barnabas.Connect.Jdbc.Source;
 /// Reads the new rows of one table or of the query. Rows that share an offset, as in a join, form a group. A query resumes after a whole group, so a group
 /// is buffered until it is complete, and only its last row advances the offset. Not thread-safe.
 /// </summary>
-internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect dialect, TableId? table, TablePosition start, SourceTaskContext context)
+internal sealed class TableQuery(
+    JdbcSourceConfig config,
+    IDatabaseDialect dialect,
+    TableId? table,
+    TablePosition start,
+    SourceTaskContext context,
+    SourceWarnings warnings
+)
 {
     // Limits the memory of a group. A larger group is returned in parts, which are repeated if the result is closed before the last one.
     private const int MaxBufferedRows = 10_000;
@@ -19,7 +27,10 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     private readonly string _topic = config.Values.GetString("topic.prefix") + table?.Name;
     private readonly RowLimit _limit = new(config);
     private readonly List<Struct> _group = [];
-    private readonly HashSet<string> _warnings = [];
+    private readonly HashSet<string> _specialDateColumns = [];
+    private readonly Dictionary<Struct, string> _defects = new(ReferenceEqualityComparer.Instance);
+    private readonly NullOffsetCheck _nulls = new(context.Time);
+    private readonly IdReuseCheck? _reuse = table is null ? null : new(dialect, table, context.ConnectorName);
     private IReadOnlyList<ColumnDefinition> _columns = [];
     private IReadOnlyList<string>? _resultTypes;
     private int[] _timeOrdinals = [];
@@ -33,7 +44,8 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     private DbTransaction? _transaction;
     private DbDataReader? _reader;
     private RowReader? _rows;
-    private string? _shownWarning;
+    private Subquery? _subquery;
+    private string? _defect;
     private bool _isAltered = true;
     private bool _areColumnsFresh;
 
@@ -58,6 +70,11 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     /// <summary>The name of the table or query, for messages.</summary>
     public string Name => table?.ToString() ?? "the query";
 
+    /// <summary>The wait for open transactions.</summary>
+    public HorizonWait Wait => Horizon.Wait;
+
+    private TableHorizon Horizon => field ??= new(config, dialect, context.Time, problem => Warn("horizon", problem));
+
     public static Dictionary<string, object?> PartitionOf(TableId? table) =>
         table is null ? new() { ["query"] = "query" } : new() { ["protocol"] = "1", ["table"] = table.ToString() };
 
@@ -66,7 +83,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     {
         if (!await PrepareAsync(connection, cancellationToken))
             return null;
-        StartAt(_new!.StartOf(now));
+        StartAt(_new!.StartOf(await Horizon.OnColumnClockAsync(connection, _new, _subquery, now, TimeSpan.Zero, cancellationToken)));
         return new SourceRecord
         {
             Topic = _topic,
@@ -76,7 +93,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         };
     }
 
-    /// <summary>Queries the new rows. Sets <see cref="IsMissing"/> if the table does not exist.</summary>
+    /// <summary>Queries the new rows, if any can be read. Sets <see cref="IsMissing"/> if the table does not exist.</summary>
     public async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         _areColumnsFresh = _isAltered;
@@ -84,23 +101,24 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             return;
         _position = _last?.Position ?? _position;
         _last = null;
+        var bound = config.QueryMode == SourceMode.Bulk ? null : await FindBoundAsync(connection, cancellationToken);
+        if (bound is null && config.QueryMode != SourceMode.Bulk)
+            return;
         _command = connection.CreateCommand();
-        var delay = config.Values.GetMilliseconds("timestamp.delay.interval.ms");
-        var end = _new!.HasTime ? await dialect.Source.DelayedNowAsync(connection, delay, cancellationToken) : default;
+        var condition = bound is null ? "" : _new!.Condition(_command, _position, bound);
         // Use separate lines, so that a trailing comment in the query cannot swallow the clauses.
-        _command.CommandText = string.Join('\n', new[] { Select(), _new.Condition(_command, _position, end), _limit.Suffix }.Where(part => part.Length > 0));
+        _command.CommandText = string.Join('\n', new[] { Select(), condition, _limit.Suffix }.Where(part => part.Length > 0));
         _transaction = config.Isolation is { } level ? await connection.BeginTransactionAsync(level, cancellationToken) : null;
         _command.Transaction = _transaction;
         _reader = await dialect.Source.ExecuteAsync(_command, cancellationToken);
         _rows = dialect.Source.ReaderFor(
             _reader,
             table?.Name ?? "query",
-            config.Mapping,
+            config.MappingOf(_columns),
             _columns.Where(column => !column.IsNullable).Select(column => column.Name).ToHashSet()
         );
         if (!(config.Values.IsGiven("special.dates.as.text") ? config.Values.GetBoolean("special.dates.as.text") : !context.RegistersSchemas))
-            _rows.SpecialDateReplaced = WarnOfSpecialDate;
-        ShowWarning(_rows.Warning);
+            _rows.ReplacesSpecialDate = OnSpecialDate;
         _isAltered =
             table is not null
             && !_rows.Schema.Fields.Select(field => field.Name).SequenceEqual(_columns.Where(column => column.IsReadable).Select(column => column.Name));
@@ -114,7 +132,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             await OpenAsync(connection, cancellationToken);
             return;
         }
-        _timeOrdinals = _new.TimeOrdinalsOf(_reader);
+        _timeOrdinals = _new!.TimeOrdinalsOf(_reader);
         (_startOffset, _groupOffset, _rowCount) = (_position.ToMap(dialect.Source), null, 0);
     }
 
@@ -129,13 +147,19 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             if (!await _reader.ReadAsync(cancellationToken))
             {
                 if (!_limit.EndResult(_rowCount, hasCompleteGroup: _last is not null))
+                {
                     AddGroup(records, isComplete: true);
+                    Horizon.Finish();
+                }
                 _isAltered |= _rows!.IsOutdated;
                 await CloseAsync();
                 return false;
             }
 
+            _defect = null;
             var row = _rows!.Read(_reader);
+            if (_defect is { } defect)
+                _defects[row] = defect;
             var offset = config.QueryMode == SourceMode.Bulk ? null : _new!.OffsetOf(row, _new.TimeOf(_reader, _timeOrdinals));
             var startsGroup = offset?.IsSharedWith(_groupOffset) != true;
             if (!startsGroup && _group.Count == maxBuffered && _limit.IsActive)
@@ -172,6 +196,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         var (reader, transaction, command) = (_reader, _transaction, _command);
         (_reader, _transaction, _command) = (null, null, null);
         _group.Clear();
+        _defects.Clear();
         return async () =>
         {
             try
@@ -209,9 +234,21 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
                     IsUnresumable = !isComplete || config.QueryMode == SourceMode.Bulk,
                 }
             );
+            if (_defects.Count > 0 && _defects.Remove(_group[i], out var defect))
+                records[^1] = records[^1] with { ValueSchema = Schema.String, Value = _group[i].ToString(), Defect = defect };
         }
 
         _group.Clear();
+    }
+
+    private async Task<ReadBound?> FindBoundAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        if (_reuse is not null && _new!.AutoIncrementColumn is { } column)
+            Warn("ids", await _reuse.CheckAsync(connection, column, _position.Incrementing, cancellationToken));
+        var nulls = _new!.IsNullable && _subquery is not null ? await _nulls.CountAsync(connection, _new, _subquery, cancellationToken) : 0;
+        Warn("nulls", nulls == 0 ? null : $"does not read {nulls} row(s) in which {_new.LeadingColumn} is NULL. Give them a value, or poll by another column");
+        Warn("type", _new.DescribeTimeColumn(_position));
+        return await Horizon.FindAsync(connection, _new, _subquery, _position, cancellationToken);
     }
 
     private async Task<bool> PrepareAsync(DbConnection connection, CancellationToken cancellationToken)
@@ -251,28 +288,29 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         _new = new IncrementalQueryCriteria(config, dialect, table, Name, _columns);
         if (table is not null && config.Values.GetBoolean("validate.non.null"))
             _new.RequireValues(_columns);
-        foreach (var reason in _new.FindGaps(config, _columns, isTable: table is not null).Where(_warnings.Add))
-            JdbcLogMessages.MayMissRows(context.Logger, Name, reason);
+        Horizon.Finish();
+        (_subquery, _isAltered) = (Subquery.Of(Select()), false);
         if (_new.HasTime && _position.Time is null && _last is null && config.InitialTime is { } initial and not JdbcSourceConfig.Now)
             StartAt(dialect.Source.TimeOf(DateTime.UnixEpoch.AddMilliseconds(initial)));
         return true;
     }
 
-    private void WarnOfSpecialDate(string column, object value)
+    private bool OnSpecialDate(string column, object value)
     {
-        if (_warnings.Add(column))
-            JdbcLogMessages.SpecialDateReplaced(context.Logger, column, Name, value);
+        if (config.Values.IsGiven("special.dates.as.text"))
+        {
+            if (_specialDateColumns.Add(column))
+                JdbcLogMessages.SpecialDateReplaced(context.Logger, column, Name, value);
+            return true;
+        }
+
+        _defect =
+            $"The column {column} of {Name} has the value {value}, which its registered type cannot represent. "
+            + "To read such values as null or as the first or last date, set special.dates.as.text=false.";
+        return false;
     }
 
-    private void ShowWarning(string? warning)
-    {
-        if (warning == _shownWarning)
-            return;
-        _shownWarning = warning;
-        context.Warns(warning);
-        if (warning is not null)
-            JdbcLogMessages.PrecisionLost(context.Logger, Name, warning);
-    }
+    private void Warn(string kind, string? problem) => warnings.Set(Name, kind, problem is null ? null : $"The source of {Name} {problem}.");
 
     private void StartAt(string time) => _position = _position with { Time = time };
 
