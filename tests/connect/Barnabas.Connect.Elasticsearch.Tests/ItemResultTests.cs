@@ -13,6 +13,14 @@ public sealed class ItemResultTests
     [InlineData("Malformed", 400, "document_parsing_exception", "[1:6] failed to parse field [n] of type [long] in document with id '1'")]
     [InlineData("Malformed", 400, "illegal_argument_exception", "mapper [n] cannot be changed from type [long] to [text]")]
     [InlineData("Malformed", 400, "strict_dynamic_mapping_exception", "mapping set to strict, dynamic introduction of [b] within [_doc] is not allowed")]
+    [InlineData(
+        "Malformed",
+        400,
+        "document_parsing_exception",
+        "[1:9] failed to parse: The [dense_vector] field [template] has a different number of dimensions"
+    )]
+    [InlineData("Malformed", 400, "illegal_argument_exception", "the document timestamp [2020] is outside of ranges of currently writable indices [[a,b]]")]
+    [InlineData("Failed", 400, "document_parsing_exception", "[1:9] failed to parse: _id must be unset or set to [a] but was [b]")]
     [InlineData("Failed", 400, "illegal_argument_exception", "pipeline with id [missing] does not exist")]
     [InlineData("Failed", 400, "illegal_argument_exception", "no write index is defined for alias [a]")]
     [InlineData("Failed", 400, "illegal_argument_exception", "Limit of total fields [1000] has been exceeded")]

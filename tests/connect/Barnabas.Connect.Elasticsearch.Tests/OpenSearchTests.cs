@@ -42,6 +42,28 @@ public sealed class OpenSearchTests(OpenSearchTests.Server server) : SinkContrac
     }
 
     [Fact]
+    public async Task Searches_see_fractions_after_a_whole_number_and_tell_large_IDs_apart()
+    {
+        await using var scenario = await StartAsync();
+        await SendAsync(scenario, "PUT", scenario.Topic, "{'mappings':{'properties':{'parts':{'type':'nested'}}}}");
+        await scenario.ProduceAsync("a={'v':0,'id':1234567890123456789,'parts':[{'w':1}],'big':12345678901234567890}", "bad={'v':0,'':1}");
+        await scenario.ConfigureAsync(DeadLetters);
+        await scenario.AwaitCommitAsync(2);
+        await scenario.ProduceAsync("b={'v':0.75,'id':1234567890123456788,'parts':[{'w':0.75}]}", "c={'id':0.5}");
+        await scenario.AwaitCountsAsync(delivered: 2, deadLettered: 2);
+        await SendAsync(scenario, "POST", $"{scenario.Topic}/_refresh", "");
+        string[] queries =
+        [
+            "{'term':{'v':0.75}}",
+            "{'term':{'id':1234567890123456789}}",
+            "{'term':{'big':'12345678901234567890'}}",
+            "{'nested':{'path':'parts','query':{'term':{'parts.w':0.75}}}}",
+        ];
+        foreach (var query in queries)
+            Assert.Equal((query, 1), (query, (int)(await SendAsync(scenario, "POST", $"{scenario.Topic}/_count", $"{{'query':{query}}}"))["count"]!));
+    }
+
+    [Fact]
     public async Task Every_kind_of_bad_document_is_dead_lettered()
     {
         await using var scenario = await StartAsync();
@@ -114,7 +136,7 @@ public sealed class OpenSearchTests(OpenSearchTests.Server server) : SinkContrac
         await scenario.ConfigureAsync();
         await scenario.AwaitCommitAsync(1);
         Assert.Equal([Key], (await scenario.Relay.Api.ReadAsync(scenario.Topic)).Keys);
-        Assert.Contains("float", $"{await SendAsync(scenario, "GET", $"{scenario.Topic}/_mapping", "")}", StringComparison.Ordinal);
+        Assert.Contains("double", $"{await SendAsync(scenario, "GET", $"{scenario.Topic}/_mapping", "")}", StringComparison.Ordinal);
     }
 
     private protected override async Task<string?> UpstreamAsync() => (await server.Started.Value).Url;

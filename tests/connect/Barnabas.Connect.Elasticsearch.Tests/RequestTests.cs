@@ -94,10 +94,20 @@ public sealed class RequestTests
         broken.OnBulk = _ => Task.FromResult((502, ""));
         scenario.Relay.OnBulk = request => scenario.Relay.ForwardAsync(request with { Path = request.Path["search/".Length..] });
         await scenario.ProduceAsync("a={'n':1}");
-        await scenario.ConfigureAsync($"connection.url={broken.Url},u:p%40ss@{new Uri(scenario.Relay.Url).Authority}/search/");
+        await scenario.ConfigureAsync($"connection.url={broken.Url},u:p%40ss@{new Uri(scenario.Relay.Url).Authority}/search/|schema.ignore=true");
         await scenario.AwaitCommitAsync(1);
         Assert.Null(Assert.Single(broken.Requests).Authorization);
         Assert.Equal($"Basic {Convert.ToBase64String("u:p@ss"u8)}", Assert.Single(scenario.Relay.Requests).Authorization);
+    }
+
+    [Fact]
+    public async Task Every_request_has_the_API_key()
+    {
+        await using var scenario = await StartAsync(await SearchRelay.StartAsync());
+        await scenario.ProduceAsync("a={'n':1}");
+        await scenario.ConfigureAsync("connection.api.key=aWQ6a2V5");
+        await scenario.AwaitCommitAsync(1);
+        Assert.Equal(["ApiKey aWQ6a2V5"], scenario.Relay.Requests.Select(request => request.Authorization).Distinct());
     }
 
     [Fact]

@@ -16,6 +16,12 @@ internal sealed class SearchModel
     // A deleted document keeps its version.
     private readonly Dictionary<(string Index, string Id), (long Version, JsonNode? Source)> _documents = [];
 
+    /// <summary>Whether reads omit the field <c>vector</c> by default, as those of Elasticsearch 9.2 do.</summary>
+    public bool OmitsVectors { get; set; }
+
+    /// <summary>Whether the user may only write documents.</summary>
+    public bool DeniesMappings { get; set; }
+
     /// <summary>Splits a bulk request into its actions and sources.</summary>
     public static IEnumerable<(string Action, JsonNode Target, string? Source)> ItemsOf(string body)
     {
@@ -38,10 +44,14 @@ internal sealed class SearchModel
     {
         lock (_gate)
         {
+            var hasVectors = path.EndsWith("?_source_exclude_vectors=false", StringComparison.Ordinal);
             var response = (method, path.Split('?')[0].Split('/')) switch
             {
                 (_, ["_bulk"]) => List("items", ItemsOf(body).Select(item => new JsonObject { [item.Action] = Write(item.Action, item.Target, item.Source) })),
-                (_, ["_mget"]) => List("docs", JsonNode.Parse(body)!["docs"]!.AsArray().Select(id => Read((string)id!["_index"]!, (string)id["_id"]!))),
+                (_, ["_mget"]) when hasVectors && !OmitsVectors => Error(400, "illegal_argument_exception", "unrecognized parameter"),
+                (_, ["_mget"]) => List("docs", JsonNode.Parse(body)!["docs"]!.AsArray().Select(id => Get(id!, hasVectors))),
+                (_, [_, "_mapping"]) when DeniesMappings => Error(403, "security_exception", "no permissions"),
+                ("PUT", ["_data_stream", var stream]) => Done(_mappings.TryAdd(stream, new JsonObject())),
                 ("PUT", [var index]) => _mappings.TryAdd(index, new JsonObject()) ? [] : Error(400, "resource_already_exists_exception", index),
                 (_, [var index, ..]) when !_mappings.ContainsKey(index) => Error(404, "index_not_found_exception", $"no such index [{index}]"),
                 ("GET", [var index, "_mapping"]) => new JsonObject { [index] = new JsonObject { ["mappings"] = _mappings[index].DeepClone() } },
@@ -79,6 +89,14 @@ internal sealed class SearchModel
         foreach (var key in _documents.Keys.Where(key => key.Index == index).ToList())
             _documents.Remove(key);
         return _mappings.Remove(index);
+    }
+
+    private JsonObject Get(JsonNode id, bool hasVectors)
+    {
+        var document = Read((string)id["_index"]!, (string)id["_id"]!);
+        if (OmitsVectors && !hasVectors)
+            document["_source"]?.AsObject().Remove("vector");
+        return document;
     }
 
     private JsonObject Read(string index, string id)

@@ -12,7 +12,6 @@ namespace Barnabas.Connect.Elasticsearch.Tests;
 /// <summary>An HTTP server in front of OpenSearch or a <see cref="SearchModel"/>, which records requests and injects faults.</summary>
 internal sealed class SearchRelay : IAsyncDisposable
 {
-    private readonly SearchModel _model = new();
     private readonly SearchApi? _upstream;
     private readonly WebApplication _app;
 
@@ -27,6 +26,8 @@ internal sealed class SearchRelay : IAsyncDisposable
     }
 
     public string Url => _app.Urls.Single();
+
+    public SearchModel Model { get; } = new();
 
     public SearchApi Api => new(Url);
 
@@ -51,7 +52,7 @@ internal sealed class SearchRelay : IAsyncDisposable
     }
 
     public Task<(int Status, string Body)> ForwardAsync(Request request) =>
-        _upstream?.SendAsync(request.Method, request.Path, request.Body) ?? Task.FromResult(_model.Handle(request.Method, request.Path, request.Body));
+        _upstream?.SendAsync(request.Method, request.Path, request.Body) ?? Task.FromResult(Model.Handle(request.Method, request.Path, request.Body));
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 

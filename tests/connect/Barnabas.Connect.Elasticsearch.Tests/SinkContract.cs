@@ -72,7 +72,7 @@ public abstract class SinkContract
     }
 
     [Fact]
-    public async Task Records_overwrite_the_higher_versions_of_a_deleted_topic_or_another_partition()
+    public async Task Records_overwrite_documents_whose_versions_are_higher_offsets()
     {
         await using var scenario = await StartAsync();
         await StoreAsync(scenario, ("a", 1000), ("b", 1000), ("c", 2));
@@ -80,11 +80,41 @@ public abstract class SinkContract
         await scenario.ConfigureAsync(Deletes);
         await scenario.AwaitCommitAsync(3);
         Assert.Equal(["a={'n':1}", "c={'n':3}"], await scenario.ReadAsync());
-        Assert.Contains("had a version conflict", scenario.Harness.Log, StringComparison.Ordinal);
+    }
 
-        await scenario.Harness.ProduceAsync(scenario.Record("c={'n':4}", partition: 1));
-        await scenario.AwaitCountsAsync(delivered: 4);
-        Assert.Equal(["a={'n':1}", "c={'n':4}"], await scenario.ReadAsync());
+    [Theory]
+    [InlineData("")]
+    [InlineData("behavior.on.version.conflict=warn")]
+    public async Task The_later_record_of_two_partitions_wins_and_one_partition_keeps_its_order(string laterSettings)
+    {
+        await using var scenario = await StartAsync();
+        await scenario.ProduceAtAsync(("older={'n':1}", 0, 5), ("newer={'n':1}", 0, 5), ("tie={'n':1}", 0, 5), ("falls={'n':1}", 0, 5), ("gone=", 0, 5));
+        await scenario.ConfigureAsync(Deletes);
+        await scenario.AwaitCommitAsync(5);
+        await scenario.Harness.StopAsync();
+        await scenario.ProduceAtAsync(("older={'n':2}", 1, 4), ("newer={'n':2}", 1, 6), ("tie={'n':2}", 1, 5), ("falls={'n':2}", 0, 1), ("gone={'n':2}", 1, 4));
+        await scenario.ConfigureAsync(Deletes, laterSettings);
+        await scenario.Harness.ResumeAsync();
+        await scenario.AwaitCommitAsync(10);
+        Assert.Equal(["falls={'n':2}", "newer={'n':2}", "older={'n':1}", "tie={'n':2}"], await scenario.ReadAsync());
+        await scenario.Harness.WaitUntilAsync("the older records are counted", () => scenario.Status?.Records?.Skipped == 2);
+    }
+
+    [Fact]
+    public async Task Schemaless_numbers_get_types_that_hold_later_values()
+    {
+        await using var scenario = await StartAsync();
+        await scenario.ProduceAsync("a={'v':0,'id':1234567890123456789}");
+        await scenario.ConfigureAsync(DeadLetters);
+        await scenario.AwaitCommitAsync(1);
+        await scenario.ProduceAsync("b={'v':0.75,'later':[{'x':1}]}", "c={'v':1234567890123456789}");
+        await scenario.AwaitCountsAsync(delivered: 2, deadLettered: 1);
+        var fields = (await scenario.Relay.Api.RequireAsync("GET", $"{scenario.Topic}/_mapping"))[scenario.Topic]!["mappings"]!["properties"]!;
+        Assert.Equal(
+            ["double", "long", "double"],
+            new[] { fields["v"], fields["id"], fields["later"]!["properties"]!["x"] }.Select(field => $"{field!["type"]}")
+        );
+        Assert.Equal(["a={'id':1234567890123456789,'v':0}", "b={'later':[{'x':1}],'v':0.75}"], await scenario.ReadAsync());
     }
 
     [Theory]
@@ -141,16 +171,20 @@ public abstract class SinkContract
     }
 
     [Fact]
-    public async Task An_event_at_the_position_of_an_earlier_one_gets_its_own_document()
+    public async Task An_event_at_the_position_of_another_gets_its_own_document_even_with_an_earlier_timestamp()
     {
         await using var scenario = await StartAsync();
-        await scenario.Harness.ProduceAsync(scenario.Record("={'n':1}", 0));
+        await scenario.ProduceAtAsync(("={'n':1}", 0, 5));
         await scenario.ConfigureAsync("key.ignore=true");
         await scenario.AwaitCommitAsync(1);
+        var writtenAt = TimeProvider.System.GetTimestamp();
 
         await using var recreated = await StartAsync();
         await recreated.Harness.CreateTopicAsync(scenario.Topic, 1);
-        await recreated.Harness.ProduceAsync(scenario.Record("={'n':2}", 0));
+        await recreated.Harness.ProduceAsync(scenario.Record("={'n':2}", 0) with { Timestamp = 1000 });
+        await scenario.Harness.WaitUntilAsync("the clock of the versions has advanced", () =>
+            TimeProvider.System.GetElapsedTime(writtenAt).TotalSeconds > 0.25
+        );
         await recreated.Harness.ConfigureAsync(ConfigOf(scenario.Relay.Url, scenario.Topic, "key.ignore=true"));
         await recreated.AwaitCommitAsync(1);
         foreach (var replayed in (SinkScenario[])[scenario, recreated])
@@ -181,15 +215,14 @@ public abstract class SinkContract
     }
 
     [Fact]
-    public async Task A_key_with_consecutive_offsets_has_only_one_conflict()
+    public async Task A_key_with_falling_timestamps_has_only_one_conflict()
     {
         await using var scenario = await StartAsync();
-        await StoreAsync(scenario, ("a", 1000));
-        await scenario.ProduceAsync("a={'n':1}", "a={'n':2}", "a={'n':3}");
+        await scenario.ProduceAtAsync(("a={'n':1}", 0, 3), ("a={'n':2}", 0, 2), ("a={'n':3}", 0, 1));
         await scenario.ConfigureAsync("consumer.override.max.poll.records=1");
         await scenario.AwaitCommitAsync(3);
         Assert.Equal(["a={'n':3}"], await scenario.ReadAsync());
-        Assert.Equal(1 + 1 + 3, scenario.Relay.Requests.Count(request => request.IsBulk));
+        Assert.Equal(1 + 3, scenario.Relay.Requests.Count(request => request.IsBulk));
     }
 
     [Theory]

@@ -60,6 +60,10 @@ internal sealed class SinkScenario : IAsyncDisposable
         return new(Topic, parts[0], parts[1]) { Partition = partition };
     }
 
+    /// <summary>Produces records to partitions, with timestamps in seconds after a fixed time.</summary>
+    public Task ProduceAtAsync(params (string Record, int Partition, int Second)[] records) =>
+        Harness.ProduceAsync(records.Select(one => Record(one.Record, one.Partition) with { Timestamp = 1_700_000_000_000 + (one.Second * 1000) }).ToList());
+
     /// <summary>Returns the documents in the form of <see cref="ProduceAsync"/>, sorted by ID and by field.</summary>
     public async Task<List<string>> ReadAsync(string? index = null) =>
         [.. (await Relay.Api.ReadAsync(index ?? Topic)).Select(pair => $"{pair.Key}={Sorted(pair.Value)}".Replace('"', '\'')).Order(StringComparer.Ordinal)];

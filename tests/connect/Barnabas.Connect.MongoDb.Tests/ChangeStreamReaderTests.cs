@@ -16,12 +16,7 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
     {
         var database = await server.NewDatabaseAsync();
         await database.InsertAsync("{_id: 1}", "{_id: 2}", "{_id: 3}");
-        var config = new SourceConfig(
-            server.SourceConfig(
-                database,
-                $"errors.tolerance={tolerance}|change.stream.full.document=updateLookup|pipeline=[{{$match: {{'fullDocument.s': 'open'}}}}]"
-            )
-        );
+        var config = new SourceConfig(server.SourceConfig(database, $"errors.tolerance={tolerance}|pipeline=[{{$match: {{'fullDocument.s': 'open'}}}}]"));
         using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
         var first = await StartAsync(connection, config);
         using (var session = await server.Client.StartSessionAsync())
@@ -37,6 +32,27 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
         await database.InsertAsync("{_id: 4, s: 'open'}");
         var events = await ReadAsync(new ChangeStreamReader(connection, config, token, NullLogger.Instance), 2);
         Assert.Equal([3, 4], events.Select(change => change["documentKey"]["_id"].AsInt32));
+    }
+
+    [Fact]
+    public async Task The_change_stream_continues_without_the_split_stage_if_a_service_rejects_it_with_its_own_code()
+    {
+        var database = await server.NewDatabaseAsync();
+        var error = new BsonDocument
+        {
+            { "ok", 0 },
+            { "code", 8000 },
+            { "errmsg", $"{ChangeStreamReader.SplitStage} is not allowed" },
+        };
+        using var relay = new RequestRelay(server.Port, _ => Task.FromResult(true))
+        {
+            Intercept = request => request.AsSpan().IndexOf("$changeStreamSplit"u8) >= 0 ? error : null,
+        };
+        var config = new SourceConfig(server.SourceConfig(database, $"connection.uri={relay.Start()}"));
+        using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
+        var stream = await StartAsync(connection, config);
+        await database.InsertAsync("{_id: 1}");
+        Assert.Equal(1, Assert.Single(await ReadAsync(stream, 1))["documentKey"]["_id"].AsInt32);
     }
 
     [Fact]

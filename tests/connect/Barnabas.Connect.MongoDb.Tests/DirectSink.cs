@@ -42,6 +42,7 @@ internal sealed class DirectSink : IDisposable
                     OriginalPartition = 0,
                     Offset = offset,
                     Value = value,
+                    Fingerprint = System.IO.Hashing.XxHash3.HashToUInt64(System.Text.Encoding.UTF8.GetBytes(value)),
                 },
                 writes
             );

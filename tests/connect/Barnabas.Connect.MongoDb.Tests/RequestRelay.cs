@@ -11,6 +11,9 @@ internal sealed class RequestRelay(int serverPort, Func<byte[], Task<bool>> admi
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
 
+    /// <summary>Returns the response to a request that is not to be forwarded, or null.</summary>
+    public Func<byte[], BsonDocument?> Intercept { get; init; } = _ => null;
+
     /// <summary>Starts listening, and returns the connection string.</summary>
     public string Start()
     {
@@ -29,6 +32,14 @@ internal sealed class RequestRelay(int serverPort, Func<byte[], Task<bool>> admi
     }
 
     public void Dispose() => _listener.Dispose();
+
+    // A header with the request's ID and operation, no flags, and one section.
+    private static byte[] ResponseTo(byte[] request, BsonDocument body)
+    {
+        byte[] message = [.. new byte[8], .. request[4..8], .. request[12..16], .. new byte[5], .. body.ToBson()];
+        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
+        return message;
+    }
 
     private static async Task<byte[]> ReadMessageAsync(NetworkStream stream)
     {
@@ -50,6 +61,6 @@ internal sealed class RequestRelay(int serverPort, Func<byte[], Task<bool>> admi
     {
         await using var stream = new NetworkStream(client, ownsSocket: true);
         while (await ReadMessageAsync(stream) is var request && await admit(request))
-            await stream.WriteAsync(await SendAsync(request));
+            await stream.WriteAsync(Intercept(request) is { } body ? ResponseTo(request, body) : await SendAsync(request));
     }
 }

@@ -19,7 +19,8 @@ public sealed class SinkModelTests
     private const string SeriesInsert = "insert {'_id': 1, 'at': {'$date': '2024-04-22T05:25:00Z'}}";
 
     [Theory]
-    [InlineData(Ids + "KafkaMetaDataStrategy", null, "{a: 1}", "upsert {'_id': 't#2#7'} {'a': 1, '_id': 't#2#7'}")]
+    [InlineData(Ids + "KafkaMetaDataStrategy", null, "{a: 1}", "insert {'a': 1, '_id': 't#2#7'}")]
+    [InlineData("", null, "{a: 1}", "insert {'a': 1, '_id': {'$oid': '00000000351ea2f5f724a6e9'}}")]
     [InlineData(Ids + "KafkaMetaDataStrategy", null, "{_id: 5}", "upsert {'_id': 5} {'_id': 5}")]
     [InlineData(Ids + "ProvidedInKeyStrategy|document.id.strategy.overwrite.existing=true", "{_id: 1}", "{_id: 5}", "upsert {'_id': 1} {'_id': 1}")]
     [InlineData(Ids + "FullKeyStrategy", "{k: 1}", "{}", "upsert {'_id': {'$eq': {'k': 1}}} {'_id': {'k': 1}}")]
@@ -90,7 +91,7 @@ public sealed class SinkModelTests
     [Theory]
     [InlineData(Postgres, "{id: 1}", "{op: 'u', after: {id: 1, a: 2}}", "upsert {'_id': {'$eq': {'id': 1}}} {'_id': {'id': 1}, 'a': 2}")]
     [InlineData(Postgres, "{id: 1}", "{op: 'd'}", "delete {'_id': {'$eq': {'id': 1}}}")]
-    [InlineData(Postgres, null, "{op: 'c', after: {a: 2}}", "insert {'a': 2}")]
+    [InlineData(Postgres, null, "{op: 'c', after: {a: 2}}", "insert {'a': 2, '_id': {'$oid': '00000000351ea2f5f724a6e9'}}")]
     [InlineData(Postgres, "{id: 1}", null, "")]
     [InlineData(
         Postgres + "|change.data.capture.handler.remove.null.values=true",

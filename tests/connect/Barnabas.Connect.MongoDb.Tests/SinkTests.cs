@@ -93,19 +93,22 @@ public sealed class SinkTests(MongoServer server)
     }
 
     [Theory]
-    [InlineData("", 2)]
-    [InlineData(Ids + "KafkaMetaDataStrategy", 1)]
-    public async Task Replay_creates_duplicates_and_logs_a_warning_only_if_document_ids_are_random(string settings, int copies)
+    [InlineData("", 1)]
+    [InlineData(Ids + "BsonOidStrategy", 2)]
+    public async Task A_replay_adds_a_document_only_if_IDs_are_random(string settings, int copies)
     {
         var database = await server.NewDatabaseAsync();
         await using var connect = await server.StartSinkAsync(database, settings);
-        await connect.ProduceAsync(Keyed("plain text", "{a: 1}"));
+        await connect.ProduceAsync(Keyed("plain text", "{a: 1}") with { Timestamp = 1_713_763_500_000, Headers = [new("h", "v"u8.ToArray())] });
         await connect.WaitForCommitAsync(1);
         await connect.StopAsync();
         await connect.ResetOffsetsAsync();
         await connect.ResumeAsync();
         await connect.WaitForCommitAsync(1);
-        Assert.Equal(copies, (await database.ReadAsync()).Count);
-        Assert.Equal(copies > 1, connect.Log.Contains("stored twice", StringComparison.Ordinal));
+        var documents = await database.ReadAsync();
+        Assert.Equal(copies, documents.Count);
+
+        // Every release must derive this ID, or a replay after an upgrade would add documents.
+        Assert.Equal(copies == 1, documents[0]["_id"] == ObjectId.Parse("6625f4ac27335bf7a08ccf58"));
     }
 }

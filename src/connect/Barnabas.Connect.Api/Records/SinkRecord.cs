@@ -19,6 +19,13 @@ public sealed record SinkRecord : ConnectRecord
     /// <summary>The partition before transforms changed it.</summary>
     public required int OriginalPartition { get; init; }
 
+    /// <summary>
+    /// A hash of the original Kafka record's timestamp, key, value and headers. It distinguishes a redelivery from another record at the same offset, which
+    /// follows a restore, an unclean election or the re-creation of a topic. It is the same in every release.
+    /// </summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public ulong Fingerprint { get; init; }
+
     /// <summary>The original Kafka record, if the dead letter queue may need it. Copies of this record retain it.</summary>
     internal ConsumedRecord? Original { get; init; }
 

@@ -87,6 +87,7 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
             Timestamp = result.Timestamp < 0 ? null : result.Timestamp,
             TimestampType = result.TimestampType,
             Offset = result.Offset,
+            Fingerprint = RecordFingerprint.Of(result),
             Headers = result.Headers.Count == 0 ? ConnectHeaders.Empty : ConvertHeaders(result),
             Original = failures.KeepsOriginals ? ConsumedRecord.Of(result) : null,
             SizeInBytes = (result.Key?.Length ?? 0) + (result.Value?.Length ?? 0),

@@ -80,6 +80,8 @@ internal sealed class RecordOutcomes(SinkConfig config, SinkTaskContext context)
     {
         var reason = changes[0].Mode switch
         {
+            WriteMode.RisingVersion => "A record of another partition with a later timestamp has written the document.",
+            WriteMode.CreateByKey when changes[0].Id is null => "The time series has a document with its dimensions and timestamp.",
             WriteMode.CreateByKey => "The data stream has a document with its key. Set key.ignore=true to keep all records of a key.",
             WriteMode.HeaderVersion => $"The document has the same or a higher version than its {SinkKeys.VersionHeader}.",
             _ => $"The document's version is above its offset. If the record is newer, set {SinkKeys.Conflicts}=overwrite and replay it.",

@@ -33,7 +33,7 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         (_context, _config) = (context, new SinkConfig(vendor, configs));
-        _converter = new RecordConverter(_config);
+        _converter = new RecordConverter(_config, context.Time);
         _client = new SearchClient(_config, context);
         _outcomes = new RecordOutcomes(_config, context);
         _writer = new BulkWriter(_config, _client, _outcomes, context);

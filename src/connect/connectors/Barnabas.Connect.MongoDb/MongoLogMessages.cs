@@ -13,8 +13,15 @@ internal static partial class MongoLogMessages
     [LoggerMessage(Level = LogLevel.Error, Message = "Skipped a record: {Reason}")]
     public static partial void RecordSkipped(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check whether an interrupted insert into {Namespace} was applied: {Reason}. Retrying it.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check whether records are already stored in {Namespace}: {Reason}. Writing them.")]
     public static partial void InsertCheckFailed(ILogger logger, string @namespace, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The record of {Place} differs from the document with its ID in {Namespace}, so it is stored as {Id}. Later records are handled in the same "
+            + "way. Offsets are reused after a restore, an unclean election or the re-creation of a topic."
+    )]
+    public static partial void OffsetReused(ILogger logger, string place, string @namespace, string id);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "No offset is stored for {Partition}; starting with startup.mode={Mode}.")]
     public static partial void NoOffset(ILogger logger, string partition, string mode);

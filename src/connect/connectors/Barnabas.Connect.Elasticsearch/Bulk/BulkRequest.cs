@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Barnabas.Connect.Elasticsearch.Documents;
 
 namespace Barnabas.Connect.Elasticsearch.Bulk;
@@ -9,7 +7,7 @@ namespace Barnabas.Connect.Elasticsearch.Bulk;
 /// <summary>One bulk request for distinct documents, preceded by a read of those whose items depend on their stored state.</summary>
 internal sealed class BulkRequest
 {
-    public const string Path = "_bulk?filter_path=items.*.status,items.*.error";
+    public const string Path = "_bulk?filter_path=items.*.status,items.*.error,items.*.failure_store";
 
     public List<PendingDocument> Documents { get; } = [];
 
@@ -25,6 +23,12 @@ internal sealed class BulkRequest
     /// <summary>The failure of the whole request, or null. The server may still apply any of its items.</summary>
     public DestinationException? Failure { get; private set; }
 
+    /// <summary>Returns the results in a response, which must have one for each document.</summary>
+    public static JsonElement.ArrayEnumerator Entries(JsonElement response, string name, int count) =>
+        response.GetProperty(name) is var entries && entries.GetArrayLength() == count
+            ? entries.EnumerateArray()
+            : throw new JsonException($"it has {entries.GetArrayLength()} results for {count} documents");
+
     /// <summary>Adds a document, unless the request has others and would become too large.</summary>
     public bool TryAdd(PendingDocument document, int maxCount, long maxBytes)
     {
@@ -37,11 +41,11 @@ internal sealed class BulkRequest
     }
 
     /// <summary>Reads the stored documents, and builds the items.</summary>
-    public async Task PrepareAsync(SearchClient client, RejectedValues rejected, CancellationToken cancellationToken)
+    public async Task PrepareAsync(DocumentReader reader, RejectedValues rejected, CancellationToken cancellationToken)
     {
         try
         {
-            var stored = await ReadStoredAsync(client, cancellationToken);
+            var stored = await reader.ReadAsync(Documents.FindAll(document => document.NeedsStored), cancellationToken);
             Items = [.. Documents.Select(document => document.ToItem(stored.GetValueOrDefault(document), rejected))];
         }
         catch (DestinationException failure)
@@ -72,23 +76,6 @@ internal sealed class BulkRequest
         item.Source is null ? "delete"
         : item.Change.Mode is WriteMode.CreateOnce or WriteMode.CreateByKey ? "create"
         : "index";
-
-    private static JsonElement.ArrayEnumerator Entries(JsonElement response, string name, int count) =>
-        response.GetProperty(name) is var entries && entries.GetArrayLength() == count
-            ? entries.EnumerateArray()
-            : throw new JsonException($"it has {entries.GetArrayLength()} results for {count} documents");
-
-    private static StoredDocument ReadDocument(JsonElement document, string index)
-    {
-        var result = ItemResult.Read(200, document);
-        if (result.Type == "index_not_found_exception" || (result.Type is null && !document.GetProperty("found").GetBoolean()))
-            return default;
-        if (result.Type is not null)
-            throw new DestinationException($"Failed to read a document of {index}: {result.Type}: {result.Reason}");
-        return document.TryGetProperty("_source", out var source)
-            ? new(document.GetProperty("_version").GetInt64(), JsonObject.Create(source.Clone()))
-            : throw new DestinationException($"Failed to update a document of {index}, because its mapping disables _source");
-    }
 
     private ReadOnlyMemory<byte> WriteBody()
     {
@@ -127,21 +114,4 @@ internal sealed class BulkRequest
                 .Select((item, index) => item.GetProperty(ActionOf(Items[index])))
                 .Select(result => ItemResult.Read(result.GetProperty("status"u8).GetInt32(), result)),
         ];
-
-    private async Task<Dictionary<PendingDocument, StoredDocument>> ReadStoredAsync(SearchClient client, CancellationToken cancellationToken)
-    {
-        var wanted = Documents.FindAll(document => document.NeedsStored);
-        if (wanted.Count == 0)
-            return [];
-        var ids = wanted.Select(document => (JsonNode?)new JsonObject { ["_index"] = document.Next.Index, ["_id"] = document.Next.Id });
-        var body = Encoding.UTF8.GetBytes(new JsonObject { ["docs"] = new JsonArray([.. ids]) }.ToJsonString());
-        return await client.SendAsync(
-            HttpMethod.Post,
-            "_mget",
-            body,
-            response =>
-                wanted.Zip(Entries(response, "docs", wanted.Count)).ToDictionary(pair => pair.First, pair => ReadDocument(pair.Second, pair.First.Next.Index)),
-            cancellationToken
-        );
-    }
 }

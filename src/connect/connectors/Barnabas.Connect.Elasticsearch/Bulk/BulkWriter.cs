@@ -10,12 +10,15 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
     // A request's body is one array.
     private const long MaxRequestBytes = 1 << 30;
     private const int MaxKnownVersions = 10_000;
+    private const int MaxSuffixes = 2;
 
     private readonly IndexSetup _indexes = new(config, client, context);
+    private readonly DocumentReader _reader = new(client, context.Time);
     private readonly long _configuredBytes = config.Values.GetLong("bulk.size.bytes") is > 0 and < MaxRequestBytes and var bytes ? bytes : MaxRequestBytes;
 
-    // The documents whose versions are ahead of their offsets. Otherwise a key with consecutive offsets would have a conflict on every write.
+    // The documents whose versions are ahead of their records. Otherwise each of their writes would have a conflict.
     private readonly Dictionary<(string Index, string? Id), long> _versions = [];
+    private readonly HashSet<string> _timeSeries = [];
 
     // Halved when a request may have been too large, and raised slowly afterwards.
     private long _learnedBytes = MaxRequestBytes;
@@ -23,19 +26,22 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
 
     public RejectedValues Rejected { get; } = new();
 
+    private NumberMappings Numbers => field ??= new(_indexes, context);
+
     /// <exception cref="Errors.RetriableException">The task may have lost its partitions.</exception>
     /// <exception cref="DestinationException">Some changes are not written.</exception>
     public async Task WriteAsync(List<Change> changes, CancellationToken cancellationToken)
     {
         _failure = null;
-        _indexes.ExpireMappings();
+        if (_indexes.ExpireMappings())
+            Numbers.Expire();
         foreach (var change in changes.Where(_indexes.IsNeededFor))
             await _indexes.PrepareAsync(change, cancellationToken);
-        var queue = GroupByDocument(changes);
+        var queue = GroupByDocument(await MapNumbersAsync(changes, cancellationToken));
         while (queue.Count > 0 && _failure is null)
         {
             var requests = TakeRequests(queue);
-            await Task.WhenAll(requests.Select(request => request.PrepareAsync(client, Rejected, cancellationToken)));
+            await Task.WhenAll(requests.Select(request => request.PrepareAsync(_reader, Rejected, cancellationToken)));
             // After the versions are read, so none of them is from the partition's next owner. That owner writes these records again, with at least the
             // versions of these items, so they lose however long this task pauses before it sends them.
             if (requests.Exists(request => request.Failure is null && request.Documents.Exists(document => document.Overrides)))
@@ -56,6 +62,29 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
     private static string HintFor(in ItemResult result) =>
         result.Reason.Contains("op_type of create", StringComparison.Ordinal) ? ". The destination is a data stream, so set data.stream.enabled=true" : "";
 
+    private static Change ForTimeSeries(Change change) => change with { Id = null, Mode = WriteMode.CreateByKey };
+
+    // Returns the changes that the index can hold, up to a record that fails the task.
+    private async Task<List<Change>> MapNumbersAsync(List<Change> changes, CancellationToken cancellationToken)
+    {
+        List<Change> valid = new(changes.Count);
+        for (var i = 0; i < changes.Count; i++)
+        {
+            if (await Numbers.PrepareAsync(changes, i, cancellationToken) is not { } rounded)
+            {
+                valid.Add(changes[i]);
+                continue;
+            }
+
+            Rejected.Add(changes[i]);
+            var reason = $"The field [{rounded}] of type [double] would round an integer above 2^53. Write to a new index that maps the field as long";
+            if (!outcomes.Malformed(changes[i], new(400, "inexact_integer", reason)))
+                break;
+        }
+
+        return valid;
+    }
+
     private Queue<PendingDocument> GroupByDocument(List<Change> changes)
     {
         Queue<PendingDocument> queue = new(changes.Count);
@@ -64,7 +93,7 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
         {
             var key = (change.Index, change.Id);
             if (!change.IsMutable)
-                queue.Enqueue(new(change));
+                queue.Enqueue(new(_timeSeries.Count > 0 && _timeSeries.Contains(change.Index) ? ForTimeSeries(change) : change));
             else if (documents.TryGetValue(key, out var document))
                 document.Add(change);
             else
@@ -114,35 +143,62 @@ internal sealed class BulkWriter(SinkConfig config, SearchClient client, RecordO
             case Verdict.Written:
                 if (change.Mode == WriteMode.ByPosition && result.Status == 200)
                     outcomes.CountConflict(change, "It has replaced the document with the same topic, partition and offset.");
+                outcomes.Delivered(document.Complete());
+                if (change.Mode == WriteMode.RisingVersion)
+                    document.KnownVersion = item.Version!.Value;
                 if (change.Mode == WriteMode.RisingVersion && item.Version > change.Version)
-                    _versions[(change.Index, change.Id)] = document.KnownVersion = item.Version.Value;
+                    _versions[(change.Index, change.Id)] = item.Version.Value;
                 else
                     _versions.Remove((change.Index, change.Id));
                 if (item.LacksValue)
                     outcomes.CountMissingValue(change);
                 Rejected.OnWritten(change);
-                outcomes.Delivered(document.Complete());
                 return true;
             case Verdict.Malformed:
-                if (!document.OnRejected())
+                // A second attempt would add another copy to the failure store.
+                if (result.Type != ItemResult.FailureStore && !document.OnRejected())
                     return true;
                 Rejected.Add(change);
                 return outcomes.Malformed(document.Complete()[0], result);
-            case Verdict.Conflict when change is { Mode: WriteMode.ByPosition, IsRenamed: false }:
-                outcomes.CountConflict(change, "An earlier event has its topic, partition and offset, so its ID also has its timestamp.");
-                queue.Enqueue(new(change with { Id = $"{change.Id}+{change.Record.Timestamp}", IsRenamed = true }));
+            case Verdict.Failed when result.RejectsId && change is { Mode: WriteMode.CreateOnce or WriteMode.CreateByKey, Id: not null }:
+                _timeSeries.Add(change.Index);
+                queue.Enqueue(new(ForTimeSeries(change)));
+                return false;
+            case Verdict.Conflict when change.Mode == WriteMode.ByPosition && result.CurrentVersion is { } stored && stored > item.Version:
+                var isReplay = change.Suffixes == MaxSuffixes || PositionVersions.IsOf(change.Record, stored);
+                if (!isReplay)
+                    outcomes.CountConflict(change, "Another record has had its topic, partition and offset, so its ID gets a suffix.");
+                queue.Enqueue(
+                    new(
+                        isReplay
+                            ? change with
+                            {
+                                Version = stored,
+                            }
+                            : change.WithNextId() with
+                            {
+                                Version = PositionVersions.Of(change.Record, context.Time.GetUtcNow()),
+                            }
+                    )
+                );
                 return false;
             case Verdict.Conflict when change.Mode == WriteMode.CreateOnce:
                 outcomes.CountConflict(change, "The data stream already has it.");
                 outcomes.Delivered(document.Complete());
                 return true;
-            case Verdict.Conflict when change.Mode is not (WriteMode.Upsert or WriteMode.RisingVersion):
+            case Verdict.Conflict when change.Mode == WriteMode.OffsetVersion && result.CurrentVersion is { } stored && KeyVersions.HasTime(stored):
+                document.UseKeyVersions();
+                return true;
+            case Verdict.Conflict when change.Mode is WriteMode.OffsetVersion or WriteMode.HeaderVersion or WriteMode.CreateByKey:
                 return outcomes.Outdated(document.Complete());
-            case Verdict.Conflict when result.CurrentVersion is { } version and < long.MaxValue && version >= item.Version:
+            case Verdict.Conflict when change.IsMutable && result.CurrentVersion is { } version and < KeyVersions.Max && version >= item.Version:
+                (document.KnownVersion, document.HadConflict) = (version, true);
+                if (document.IsSuperseded)
+                    return outcomes.Outdated(document.Complete());
+
                 // An upsert cannot read the version of a recently deleted document.
                 if (change.Mode != WriteMode.Upsert || item.Version > 1)
                     outcomes.CountConflict(change, "It is written again with a higher version.");
-                (document.KnownVersion, document.HadConflict) = (version, true);
                 return true;
             default:
                 if (result.Type == "index_not_found_exception")

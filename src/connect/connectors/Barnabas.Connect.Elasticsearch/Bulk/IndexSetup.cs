@@ -31,13 +31,14 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
         _checksAll = true;
     }
 
-    /// <summary>Has the mappings checked again, at most once per second.</summary>
-    public void ExpireMappings()
+    /// <summary>Has the mappings checked again, at most once per second. Returns whether they have expired.</summary>
+    public bool ExpireMappings()
     {
         if (context.Time.GetElapsedTime(_expiredAt) < MappingLifetime)
-            return;
+            return false;
         _known.RemoveWhere(entry => entry.Schema is not null);
         _expiredAt = context.Time.GetTimestamp();
+        return true;
     }
 
     /// <summary>Whether <see cref="PrepareAsync"/> must precede a change.</summary>
@@ -46,18 +47,7 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
     /// <exception cref="DestinationException">A request failed, or the destination must exist and does not.</exception>
     public async Task PrepareAsync(Change change, CancellationToken cancellationToken)
     {
-        var path = Uri.EscapeDataString(change.Index);
-        JsonObject existing;
-        try
-        {
-            existing = await ReadAsync();
-        }
-        catch (DestinationException error) when (error.Result.Status == 404 && !config.Indexes.MustExist)
-        {
-            await (config.Indexes.AreDataStreams ? CreateDataStreamAsync(change.Index, cancellationToken) : PutAsync(path, null, cancellationToken));
-            // An index template may have supplied a mapping.
-            existing = await ReadAsync();
-        }
+        var existing = await ReadMappingAsync(change.Index, cancellationToken);
 
         // A data stream's mapping comes from its template, and additions would end at the next rollover.
         if (change.Schema is { } schema && !config.Indexes.AreDataStreams && (existing.Count == 0 || !_rejected.Contains((change.Index, schema))))
@@ -66,7 +56,7 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
             try
             {
                 if (Mappings.KeepMissing(wanted, existing))
-                    await PutAsync($"{path}/_mapping", wanted, cancellationToken);
+                    await PutMappingAsync(change.Index, wanted, cancellationToken);
             }
             catch (DestinationException error)
                 when (existing.Count > 0 && error.Result is { Status: 400, Type: not "index_closed_exception" } or { Type: "security_exception" })
@@ -78,9 +68,31 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
         }
 
         Remember(_known, change);
+    }
+
+    /// <summary>Returns the mapping of an index, which it creates if necessary.</summary>
+    /// <exception cref="DestinationException">A request failed, or the destination must exist and does not.</exception>
+    public async Task<JsonObject> ReadMappingAsync(string index, CancellationToken cancellationToken)
+    {
+        var path = Uri.EscapeDataString(index);
+        try
+        {
+            return await ReadAsync();
+        }
+        catch (DestinationException error) when (error.Result.Status == 404 && !config.Indexes.MustExist)
+        {
+            await (config.Indexes.AreDataStreams ? CreateDataStreamAsync(index, cancellationToken) : PutAsync(path, null, cancellationToken));
+            // An index template may have supplied a mapping.
+            return await ReadAsync();
+        }
 
         Task<JsonObject> ReadAsync() => client.SendAsync(HttpMethod.Get, $"{path}/_mapping", default, NewestMapping, cancellationToken);
     }
+
+    /// <summary>Adds fields to a mapping. The older indexes of an alias or a data stream may have other types for them, and stay unchanged.</summary>
+    /// <exception cref="DestinationException">The request failed.</exception>
+    public Task PutMappingAsync(string index, JsonObject mapping, CancellationToken cancellationToken) =>
+        PutAsync($"{Uri.EscapeDataString(index)}/_mapping?write_index_only=true", mapping, cancellationToken);
 
     private static void Remember(HashSet<(string Index, Schema? Schema)> set, Change change)
     {

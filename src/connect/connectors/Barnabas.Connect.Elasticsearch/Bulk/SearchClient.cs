@@ -147,6 +147,8 @@ internal sealed class SearchClient : IDisposable
 
     private AuthenticationHeaderValue? AuthorizationFor(Uri url)
     {
+        if (_config.ApiKey is { } key)
+            return new("ApiKey", key);
         var login = _config.Values.FindString("connection.username") is { Length: > 0 } user
             ? $"{user}:{_config.Values.FindString("connection.password")}"
             : Uri.UnescapeDataString(url.UserInfo);

@@ -9,19 +9,16 @@ internal enum WriteMode
     /// <summary>The server generates the ID.</summary>
     Unversioned,
 
-    /// <summary>
-    /// The ID is the record's position, and the version falls as its timestamp rises. A replay therefore replaces the document, whereas a later record of a
-    /// re-created topic has a conflict, and gets another ID.
-    /// </summary>
+    /// <summary>The ID is the record's position. <see cref="PositionVersions"/> distinguishes a replay from another record, which gets another ID.</summary>
     ByPosition,
 
     /// <summary>The record has a document of its own in a data stream, so a conflict proves that it is stored.</summary>
     CreateOnce,
 
-    /// <summary>The first record of a key is added to a data stream.</summary>
+    /// <summary>The first record of a key is added to a data stream. Without an ID, the key is the dimensions and the timestamp of a time series.</summary>
     CreateByKey,
 
-    /// <summary>The external version is the offset, or else one above the stored version. Every write raises it.</summary>
+    /// <summary>The external version is from <see cref="KeyVersions"/>. Every write raises it, unless another partition has written a later record.</summary>
     RisingVersion,
 
     /// <summary>The offset is the external version. An equal version is replaced, so that a retry is not a conflict.</summary>
@@ -44,8 +41,8 @@ internal sealed record Change(SinkRecord Record, string Index, string? Id, Write
 {
     public long Version { get; init; } = Record.Offset;
 
-    /// <summary>Whether the ID has the record's timestamp, because an earlier event has the ID of its position.</summary>
-    public bool IsRenamed { get; init; }
+    /// <summary>The number of suffixes that the ID has, because other records have the shorter IDs of its position.</summary>
+    public int Suffixes { get; init; }
 
     /// <summary>Whether several records can have the same document.</summary>
     public bool IsMutable => Mode is not (WriteMode.Unversioned or WriteMode.ByPosition or WriteMode.CreateOnce or WriteMode.CreateByKey);
@@ -53,9 +50,18 @@ internal sealed record Change(SinkRecord Record, string Index, string? Id, Write
     /// <summary>The schema from which the index gets its mapping, or null.</summary>
     public Schema? Schema { get; init; }
 
+    /// <summary>Whether the index gets the types of new numeric fields from <see cref="Source"/>, because the value has no schema.</summary>
+    public bool InfersMapping { get; init; }
+
     /// <summary>The fields that are missing from <see cref="Source"/> because they keep their stored values, or null.</summary>
     public List<string>? Unchanged { get; init; }
 
     /// <summary>Whether the result depends on the document's previous contents.</summary>
     public bool IsPartial => Source is not null && (Mode == WriteMode.Upsert || Unchanged is not null);
+
+    public bool HasPartitionOf(Change other) =>
+        Record.OriginalPartition == other.Record.OriginalPartition && Record.OriginalTopic == other.Record.OriginalTopic;
+
+    /// <summary>Returns the change with the next ID for its position. The last one belongs to this record alone.</summary>
+    public Change WithNextId() => this with { Id = Suffixes == 0 ? $"{Id}+{Record.Timestamp}" : $"{Id}+{Record.Fingerprint:x16}", Suffixes = Suffixes + 1 };
 }

@@ -34,11 +34,11 @@ internal static class Mappings
         return fields.Count > 0;
     }
 
-    private static bool MapsByValue(JsonNode mapping) =>
-        $"{mapping["type"]}" is "" or "object" or "nested"
-        && $"{mapping["dynamic"]}" is "" or "true"
-        && $"{mapping["enabled"]}" != "false"
-        && mapping["dynamic_templates"] is not JsonArray { Count: > 0 };
+    /// <summary>Whether a mapping is that of an object to which the server adds new fields.</summary>
+    public static bool IsDynamicObject(JsonNode mapping) =>
+        $"{mapping["type"]}" is "" or "object" or "nested" && $"{mapping["dynamic"]}" is "" or "true" && $"{mapping["enabled"]}" != "false";
+
+    private static bool MapsByValue(JsonNode mapping) => IsDynamicObject(mapping) && mapping["dynamic_templates"] is not JsonArray { Count: > 0 };
 
     private static JsonObject Properties(IEnumerable<Field> fields, DocumentJson json) =>
         new() { ["properties"] = new JsonObject(fields.Select(field => KeyValuePair.Create(field.Name, (JsonNode?)OfField(field.Schema, json)))) };

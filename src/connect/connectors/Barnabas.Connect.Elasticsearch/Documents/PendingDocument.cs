@@ -34,7 +34,7 @@ internal sealed class PendingDocument(Change first)
 
     public bool IsDone => _changes.Count == 0;
 
-    /// <summary>A version that the document is known to have had, which the next item must exceed; -1 if there is none.</summary>
+    /// <summary>A version that the document is known to have had, which the next item must exceed unless it is superseded; -1 if there is none.</summary>
     public long KnownVersion { get; set; } = -1;
 
     /// <summary>Whether an item has had a conflict, so that <see cref="KnownVersion"/> is that of another writer.</summary>
@@ -42,6 +42,9 @@ internal sealed class PendingDocument(Change first)
 
     /// <summary>Whether the next item's version derives from the stored one, so that it would also replace a write of the partition's next owner.</summary>
     public bool Overrides => HadConflict || Next.Mode == WriteMode.Upsert;
+
+    /// <summary>Whether a later record of another partition has written <see cref="KnownVersion"/>, so that the next item must not replace it.</summary>
+    public bool IsSuperseded => Next.Mode == WriteMode.RisingVersion && KeyVersions.Supersedes(KnownVersion, HighestVersion(RunLength));
 
     /// <summary>Whether <see cref="ToItem"/> needs the stored document.</summary>
     public bool NeedsStored => Next.Mode == WriteMode.Upsert || LastComplete(RunLength) < 0;
@@ -58,19 +61,38 @@ internal sealed class PendingDocument(Change first)
         }
     }
 
-    // The number of changes in the next item. A change with a lower version, such as one from another partition, starts another item.
+    // The number of changes in the next item. A change that the earlier ones or the stored document may supersede starts another item.
     private int RunLength
     {
         get
         {
-            var length = 1;
-            while (length < _changes.Count && length < _maxRun && _changes[length].Version > _changes[length - 1].Version)
-                length++;
+            var (length, version) = (1, Math.Max(Next.Version, KnownVersion));
+            while (length < _changes.Count && length < _maxRun && (_changes[length].Version > version || FollowsAnyway(length)))
+                version = Math.Max(version, _changes[length++].Version);
             return length;
         }
     }
 
-    public void Add(Change change) => _changes.Add(change);
+    /// <summary>Adds a change after those of its partition, and before the later records of other partitions.</summary>
+    public void Add(Change change)
+    {
+        var position = _changes.Count;
+        while (
+            change.Mode is WriteMode.RisingVersion or WriteMode.Upsert
+            && position > 0
+            && !change.HasPartitionOf(_changes[position - 1])
+            && KeyVersions.Supersedes(_changes[position - 1].Version, change.Version)
+        )
+            position--;
+        _changes.Insert(position, change);
+    }
+
+    /// <summary>Orders the changes by <see cref="KeyVersions"/>, because the document has such a version, which no offset can exceed.</summary>
+    public void UseKeyVersions()
+    {
+        for (var i = 0; i < _changes.Count; i++)
+            _changes[i] = _changes[i] with { Mode = WriteMode.RisingVersion, Version = KeyVersions.Of(_changes[i].Record) };
+    }
 
     /// <summary>Returns the next item. It may modify <paramref name="stored"/>.</summary>
     public BulkItem ToItem(StoredDocument stored, RejectedValues rejected)
@@ -94,7 +116,7 @@ internal sealed class PendingDocument(Change first)
         long? version = last.Mode switch
         {
             WriteMode.Upsert => Math.Max(stored.Version, KnownVersion) + 1,
-            WriteMode.RisingVersion => Math.Max(last.Version, KnownVersion + 1),
+            WriteMode.RisingVersion => IsSuperseded ? HighestVersion(length) : KeyVersions.Above(KnownVersion, HighestVersion(length)),
             WriteMode.OffsetVersion or WriteMode.HeaderVersion or WriteMode.ByPosition => last.Version,
             _ => null,
         };
@@ -157,6 +179,18 @@ internal sealed class PendingDocument(Change first)
         }
 
         return document;
+    }
+
+    // The order of a partition applies even if its timestamps fall.
+    private bool FollowsAnyway(int index) =>
+        Next.Mode == WriteMode.Upsert || (Next.Mode == WriteMode.RisingVersion && _changes[index].HasPartitionOf(_changes[index - 1]));
+
+    private long HighestVersion(int length)
+    {
+        var version = Next.Version;
+        for (var i = 1; i < length; i++)
+            version = Math.Max(version, _changes[i].Version);
+        return version;
     }
 
     // The index of the last change that does not depend on earlier ones, or -1.

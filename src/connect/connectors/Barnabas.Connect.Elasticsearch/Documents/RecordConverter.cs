@@ -14,12 +14,10 @@ internal sealed class RecordConverter : IDisposable
 {
     // A longer ID makes the server reject the whole request.
     private const int MaxIdBytes = 512;
-
-    // The largest integer that every JSON parser reads exactly.
-    private const long MaxVersion = (1L << 53) - 1;
     private const string TimestampField = "@timestamp";
 
     private readonly SinkConfig _config;
+    private readonly TimeProvider _time;
     private readonly UnchangedValue _placeholder;
     private readonly JsonConverter _parser = JsonConverter.WithoutSchemas();
     private readonly ArrayBufferWriter<byte> _buffer = new();
@@ -27,9 +25,9 @@ internal sealed class RecordConverter : IDisposable
     private Target? _last;
 
     /// <exception cref="Configuration.ConfigException">The placeholder is invalid.</exception>
-    public RecordConverter(SinkConfig config)
+    public RecordConverter(SinkConfig config, TimeProvider time)
     {
-        _config = config;
+        (_config, _time) = (config, time);
         _placeholder = new UnchangedValue(config.Values.GetString(UnchangedValue.Key));
         _writer = new Utf8JsonWriter(_buffer, DocumentJson.Options);
     }
@@ -58,8 +56,8 @@ internal sealed class RecordConverter : IDisposable
         return target.Ids switch
         {
             IdSource.Key => IdOf(record.Key, record.KeySchema),
-            // The timestamp distinguishes a replay from a record of a re-created topic.
-            IdSource.Offset when target.Mode == WriteMode.CreateOnce => $"{PositionOf(record)}+{record.Timestamp}",
+            // A data stream has no versions that could distinguish a replay from another record at the same offset.
+            IdSource.Offset when target.Mode == WriteMode.CreateOnce => $"{PositionOf(record)}+{record.Fingerprint:x16}",
             IdSource.Offset => PositionOf(record),
             _ => null,
         };
@@ -77,10 +75,12 @@ internal sealed class RecordConverter : IDisposable
             Version = target.Mode switch
             {
                 WriteMode.HeaderVersion => HeaderVersionOf(record),
-                WriteMode.ByPosition => MaxVersion - Math.Clamp(record.Timestamp ?? 0, 0, MaxVersion / 2),
+                WriteMode.ByPosition => PositionVersions.Of(record, _time.GetUtcNow()),
+                WriteMode.RisingVersion or WriteMode.Upsert => KeyVersions.Of(record),
                 _ => record.Offset,
             },
             Schema = target.Json.HasMapping ? (record.Value as Struct)?.Schema : null,
+            InfersMapping = target.Json.HasMapping && record.Value is not (null or Struct),
             Unchanged = unchanged,
         };
     }

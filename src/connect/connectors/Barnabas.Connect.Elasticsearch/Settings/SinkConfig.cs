@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Records;
@@ -39,6 +40,7 @@ internal sealed class SinkConfig
         var definition = SinkKeys.Define(vendor);
         (Vendor, Values) = (vendor, definition.Parse(configs));
         Urls = [.. Values.GetList(SinkKeys.Url).Select(ParseUrl)];
+        ApiKey = Values.FindString(SinkKeys.ApiKey)?.Trim() is { Length: > 0 } apiKey ? apiKey : null;
         Indexes = new IndexNames(Values);
         Upserts = Is("write.method", "upsert") || Is("index.write.method", "upsert");
         (OnNull, OnMalformed, OnConflict) = (BehaviorOf(SinkKeys.NullValues), BehaviorOf(SinkKeys.Malformed), BehaviorOf(SinkKeys.Conflicts));
@@ -56,6 +58,13 @@ internal sealed class SinkConfig
             : IdSource.Offset;
 
         Reject(Urls.Count == 0, SinkKeys.Url, "At least one URL is required");
+        var hasLogin = Values.FindString("connection.username") is { Length: > 0 } || Urls.Any(url => url.UserInfo.Length > 0);
+        if (ApiKey is not null && (hasLogin || !Base64.IsValid(ApiKey) || ApiKey.Any(char.IsWhiteSpace)))
+            throw new ConfigException(
+                SinkKeys.ApiKey,
+                "[hidden]",
+                hasLogin ? "Set either an API key or a user" : "It must be the key's encoded form, in Base64"
+            );
         foreach (var key in definition.Keys.Where(key => key.Group == "Unsupported" && Values.IsGiven(key.Name)))
             Reject(!string.Equals(configs[key.Name]?.Trim() ?? key.Default, key.Default, StringComparison.OrdinalIgnoreCase), key.Name, key.Documentation);
         var methodKey = Is("write.method", "upsert") ? "write.method" : "index.write.method";
@@ -84,6 +93,8 @@ internal sealed class SinkConfig
 
     /// <summary>The base URLs. They can contain a login.</summary>
     public IReadOnlyList<Uri> Urls { get; }
+
+    public string? ApiKey { get; }
 
     public IndexNames Indexes { get; }
 

@@ -34,7 +34,7 @@ internal static class BulkResults
                 outage = $"{message} (error {code})";
             else if (!MongoErrors.IsRecordError(code))
                 unknown ??= $"Failed to write the record of {request[index].Place}: {message} (error {code})";
-            else if (!request[index].IsDone)
+            else if (request[index] is { IsDone: false, IsRevised: false })
                 Reject(request[index], code, message);
         }
 
@@ -77,6 +77,11 @@ internal static class BulkResults
                 (write.Model, write.IsFallback) = (fallback, true);
             else
                 write.Error = $"{message} (error {code}). Changes can violate a unique index temporarily, so the target's indexes should not be unique";
+        }
+        else if (code == MongoErrors.DuplicateKey && write.IdKind == IdKind.Record && IsDuplicateId(message))
+        {
+            // A replay by a user that may not read the collection.
+            write.IsDone = true;
         }
         else
         {

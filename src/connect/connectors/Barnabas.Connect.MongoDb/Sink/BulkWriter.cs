@@ -13,10 +13,16 @@ namespace Barnabas.Connect.MongoDb.Sink;
 internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext context)
 {
     private const int MaxKnownTimeSeries = 10_000;
-    private const int MaxIdsPerLookup = 500;
 
     private readonly HashSet<MongoNamespace> _knownTimeSeries = [];
     private readonly Dictionary<TopicConfig, long> _batchCounts = [];
+    private readonly StoredWrites _stored = new(context.Logger);
+
+    // Replaced instead of cleared, because a write can be in flight.
+    private volatile HashSet<(string Topic, int Partition, MongoNamespace Target)> _caughtUp = [];
+
+    /// <summary>Expects redelivered records, because partitions have moved. Thread-safe.</summary>
+    public void ExpectReplay() => _caughtUp = [];
 
     /// <summary>Completes all writes that are not done yet. After an exception, it can be called again with the same writes.</summary>
     /// <exception cref="RetriableException">The server is unavailable.</exception>
@@ -76,16 +82,20 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         var (target, config) = (batch[0].Target, batch[0].Config);
         var collection = connection.GetCollection(target);
         if (config.TimeSeries is { } timeSeries)
+        {
             await EnsureTimeSeriesAsync(target, timeSeries, cancellationToken);
-        if (config.TimeSeries is not null && batch.Exists(write => write.IsUncertain))
-            await FenceAsync(collection, cancellationToken);
-        await ResolveUncertainInsertsAsync(collection, batch, collection.Settings.WriteConcern, cancellationToken);
+            await ResolveMeasurementsAsync(collection, batch, cancellationToken);
+        }
+        else
+        {
+            await _stored.ResolveAsync(collection, batch, collection.Settings.WriteConcern, cancellationToken);
+        }
 
         // An ordered write stops at its first error. Smaller requests then keep a batch with many errors from being sent again after each.
         var size = batch.Count;
         while (batch.Where(write => !write.IsDone && write.Error is null).Take(size).ToList() is { Count: > 0 } request)
         {
-            var isAccepted = await SendAsync(collection, request, config.IsOrdered, cancellationToken);
+            var isAccepted = await SendAsync(collection, request, batch, cancellationToken);
             size = isAccepted ? Math.Min(batch.Count, size * 2) : Math.Max(1, request.Count / 2);
             if (!isAccepted && request.Find(write => write.Error is not null && !write.Config.ToleratesErrors) is { } failed)
                 throw Failure(failed);
@@ -95,10 +105,11 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
     private async Task<bool> SendAsync(
         IMongoCollection<BsonDocument> collection,
         List<PendingWrite> request,
-        bool isOrdered,
+        List<PendingWrite> batch,
         CancellationToken cancellationToken
     )
     {
+        var isOrdered = batch[0].Config.IsOrdered;
         try
         {
             await connection.WriteAsync(collection, request.Select(write => write.Model!), isOrdered, cancellationToken);
@@ -110,12 +121,20 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         {
             var duplicates = error.WriteErrors.Where(failure => failure.Code == MongoErrors.DuplicateKey).Select(failure => request[failure.Index]).ToList();
             var errors = error.WriteErrors.Select(failure => (failure.Index, failure.Code, failure.Message)).ToList();
-            if (error.WriteConcernError is null && duplicates.Exists(write => write.IsUncertain))
+            request.ForEach(write => write.IsRevised = false);
+            if (error.WriteConcernError is null && duplicates.Exists(write => write is { HasStableId: true, IsUncertain: false }))
+            {
+                // A replay has begun. An ordered write would find its other records one request at a time.
+                var stable = batch.FindAll(write => write.HasStableId);
+                BulkResults.MarkUncertain(stable.Concat(request.Except(duplicates)));
+                await _stored.ResolveAsync(collection, [.. stable.Union(duplicates)], collection.Settings.WriteConcern, cancellationToken);
+            }
+            else if (error.WriteConcernError is null && duplicates.Exists(write => write.IsUncertain))
             {
                 BulkResults.MarkUncertain(request.Except(duplicates));
 
                 // The server waited for the write concern before it reported the duplicates.
-                await ResolveUncertainInsertsAsync(collection, duplicates, WriteConcern.W1, cancellationToken);
+                await _stored.ResolveAsync(collection, duplicates, WriteConcern.W1, cancellationToken);
             }
 
             if (BulkResults.Apply(request, isOrdered, errors, error.WriteConcernError?.Message) is { } outage)
@@ -158,72 +177,21 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         }
     }
 
-    // Repeating an insert that an outage interrupted would store a duplicate in a time series, and fail with a duplicate key elsewhere.
-    private async Task ResolveUncertainInsertsAsync(
-        IMongoCollection<BsonDocument> collection,
-        List<PendingWrite> writes,
-        WriteConcern concern,
-        CancellationToken cancellationToken
-    )
+    // No duplicate key reveals a replay in a time series. A partition's records are therefore looked up until none of a batch is stored.
+    private async Task ResolveMeasurementsAsync(IMongoCollection<BsonDocument> collection, List<PendingWrite> batch, CancellationToken cancellationToken)
     {
-        var inserts = writes.FindAll(write =>
-            write is { IsUncertain: true, IsDone: false, Model: InsertOneModel<BsonDocument> insert }
-            && insert.Document.Field(BsonDocuments.Id) is not (null or BsonUndefined)
-        );
-        try
-        {
-            var stored = await FindStoredAsync(collection, inserts, ReadConcern.Local, cancellationToken);
-            var needsMajority = concern.W is not WriteConcern.WCount { Value: 1 };
-            var durable = needsMajority ? await FindStoredAsync(collection, stored, ReadConcern.Majority, cancellationToken) : stored;
-            if (durable.Count > 0)
-                await WriteConcernBarrier.WaitAsync(collection, concern, cancellationToken);
-            foreach (var write in durable)
-                write.IsDone = true;
+        if (batch.Exists(write => write.IsUncertain))
+            await FenceAsync(collection, cancellationToken);
+        var caughtUp = _caughtUp;
+        var doubtful = batch.FindAll(write => write.HasStableId && !caughtUp.Contains(RouteOf(write)));
+        BulkResults.MarkUncertain(doubtful);
+        await _stored.ResolveAsync(collection, batch, collection.Settings.WriteConcern, cancellationToken);
+        if (caughtUp.Count >= MaxKnownTimeSeries)
+            caughtUp.Clear();
+        caughtUp.UnionWith(doubtful.GroupBy(RouteOf).Where(route => !route.Any(write => write.IsDone)).Select(route => route.Key));
 
-            // Such a document can be neither committed, because it may be rolled back, nor sent again.
-            if (durable.Count < stored.Count)
-                throw new IOException("an interrupted insert is not yet replicated to a majority of the members");
-        }
-        catch (MongoCommandException error) when (error.Code == MongoErrors.Unauthorized || !MongoErrors.IsOutage(error))
-        {
-            MongoLogMessages.InsertCheckFailed(context.Logger, writes[0].Target.ToString(), MongoErrors.Describe(error));
-
-            // Only a fallback: a sharded collection can reject an upsert without the shard key.
-            foreach (var write in inserts.Where(write => write.Config.InsertsAreUpserts))
-                write.Model = WriteModels.Replace(WriteModels.IdEquality(DocumentOf(write)[BsonDocuments.Id]), DocumentOf(write));
-        }
+        static (string, int, MongoNamespace) RouteOf(PendingWrite write) => (write.Record.OriginalTopic, write.Record.OriginalPartition, write.Target);
     }
-
-    private static async Task<List<PendingWrite>> FindStoredAsync(
-        IMongoCollection<BsonDocument> collection,
-        List<PendingWrite> inserts,
-        ReadConcern concern,
-        CancellationToken cancellationToken
-    )
-    {
-        var found = new HashSet<PendingWrite>();
-        foreach (var chunk in inserts.Chunk(MaxIdsPerLookup))
-        {
-            var byId = chunk.ToLookup(write => DocumentOf(write)[BsonDocuments.Id]);
-            var filter = new BsonDocument("$or", new BsonArray(byId.Select(group => WriteModels.IdEquality(group.Key))));
-            var primary = collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(concern);
-            using var cursor = await primary.FindAsync(filter, new FindOptions<BsonDocument>(), cancellationToken);
-            await cursor.ForEachAsync(
-                stored =>
-                {
-                    var match = byId[stored[BsonDocuments.Id]]
-                        .FirstOrDefault(write => !found.Contains(write) && BulkResults.HaveSameFields(DocumentOf(write), stored));
-                    if (match is not null)
-                        found.Add(match);
-                },
-                cancellationToken
-            );
-        }
-
-        return inserts.FindAll(found.Contains);
-    }
-
-    private static BsonDocument DocumentOf(PendingWrite insert) => ((InsertOneModel<BsonDocument>)insert.Model!).Document;
 
     private async Task EnsureTimeSeriesAsync(MongoNamespace target, TimeSeriesConfig config, CancellationToken cancellationToken)
     {

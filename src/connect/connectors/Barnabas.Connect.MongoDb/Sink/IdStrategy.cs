@@ -1,39 +1,69 @@
+using System.Buffers.Binary;
 using System.Globalization;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.MongoDb.Documents;
+using Barnabas.Connect.Records;
 using MongoDB.Bson;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
-/// <summary>Generates the <c>_id</c> of a record (<c>document.id.strategy</c>).</summary>
+/// <summary>The origin of a document's <c>_id</c>, which determines what an existing document with that ID means.</summary>
+internal enum IdKind
+{
+    /// <summary>The record's key or value names the document.</summary>
+    Given,
+
+    /// <summary>No other delivery has the ID.</summary>
+    Random,
+
+    /// <summary>Every delivery of the record has the ID, and no other record has.</summary>
+    Record,
+
+    /// <summary>The ID is the record's position, which another record has too if offsets are reused.</summary>
+    Position,
+}
+
+/// <summary>Generates the <c>_id</c> of a record (<c>document.id.strategy</c>). Not thread-safe.</summary>
 internal sealed class IdStrategy
 {
     private const string Key = "document.id.strategy";
 
+    private static readonly string[] Classes =
+    [
+        "BsonOidStrategy",
+        "UuidStrategy",
+        "KafkaMetaDataStrategy",
+        "FullKeyStrategy",
+        "ProvidedInKeyStrategy",
+        "ProvidedInValueStrategy",
+        "UuidProvidedInKeyStrategy",
+        "UuidProvidedInValueStrategy",
+        "PartialKeyStrategy",
+        "PartialValueStrategy",
+    ];
+
     private readonly Func<SinkDocument, BsonValue> _generate;
+    private readonly IdKind _kind;
+    private readonly byte[] _objectId = new byte[12];
 
     public IdStrategy(ConfigValues values, TimeProvider time)
     {
-        Name = values.GetClassName(
-            Key,
-            "sink.processor.id.strategy",
-            "BsonOidStrategy",
-            "UuidStrategy",
-            "KafkaMetaDataStrategy",
-            "FullKeyStrategy",
-            "ProvidedInKeyStrategy",
-            "ProvidedInValueStrategy",
-            "UuidProvidedInKeyStrategy",
-            "UuidProvidedInValueStrategy",
-            "PartialKeyStrategy",
-            "PartialValueStrategy"
-        );
-        IsRandom = Name is "BsonOidStrategy" or "UuidStrategy";
+        Name = values.GetString(Key).Length == 0 ? "" : values.GetClassName(Key, "sink.processor.id.strategy", Classes);
+        _kind = Name switch
+        {
+            "" => IdKind.Record,
+            "BsonOidStrategy" or "UuidStrategy" => IdKind.Random,
+            "KafkaMetaDataStrategy" => IdKind.Position,
+            _ => IdKind.Given,
+        };
         _generate = Name switch
         {
+            "" => document => new BsonObjectId(ObjectIdOf(document.Record)),
             "BsonOidStrategy" => _ => new BsonObjectId(ObjectId.GenerateNewId(time.GetUtcNow().UtcDateTime)),
             "UuidStrategy" when values.GetChoice(Key + ".uuid.format") == "string" => _ => new BsonString(RandomUuid().ToString()),
             "UuidStrategy" => _ => new BsonBinaryData(RandomUuid(), GuidRepresentation.Standard),
@@ -49,8 +79,6 @@ internal sealed class IdStrategy
     }
 
     public string Name { get; }
-
-    public bool IsRandom { get; }
 
     public bool IsPartial => Name is "PartialKeyStrategy" or "PartialValueStrategy";
 
@@ -68,6 +96,23 @@ internal sealed class IdStrategy
 
     /// <exception cref="DataException">The record lacks the fields of its ID.</exception>
     public BsonValue Generate(SinkDocument document) => _generate(document);
+
+    /// <summary>Returns the origin of a document's ID after all post processors.</summary>
+    public IdKind KindOf(SinkDocument document) =>
+        document.GeneratedId is { } id && ReferenceEquals(id, document.Value!.Field(BsonDocuments.Id)) ? _kind : IdKind.Given;
+
+    /// <summary>
+    /// Returns the default ID: the record's time in seconds, its offset above a base for its partition, and a hash. A partition's IDs therefore rise like
+    /// generated ones, which keeps inserts at the end of the index. Stored documents have these IDs, so the layout must never change.
+    /// </summary>
+    public ObjectId ObjectIdOf(SinkRecord record)
+    {
+        var position = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(record.OriginalTopic.AsSpan()), record.OriginalPartition) + (ulong)record.Offset;
+        BinaryPrimitives.WriteUInt32BigEndian(_objectId, (uint)Math.Clamp((record.Timestamp ?? 0) / 1000, 0, uint.MaxValue));
+        BinaryPrimitives.WriteUInt32BigEndian(_objectId.AsSpan(4), (uint)position);
+        BinaryPrimitives.WriteUInt32BigEndian(_objectId.AsSpan(8), (uint)((position >> 32) ^ record.Fingerprint));
+        return new ObjectId(_objectId);
+    }
 
     private static Guid RandomUuid()
     {

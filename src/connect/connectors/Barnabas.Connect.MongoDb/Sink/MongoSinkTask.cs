@@ -87,6 +87,7 @@ internal sealed class MongoSinkTask : SinkTask
 
     public override async Task CloseAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
+        _writer!.ExpectReplay();
         if (!_pending.Exists(write => !write.IsDone && partitions.Contains(PartitionOf(write))))
             return;
         await CancelInFlightAsync();

@@ -89,9 +89,7 @@ internal static class PostProcessors
         {
             if (document.Value is not { } value || (!overwrites && value.Contains(BsonDocuments.Id)))
                 return;
-            var id = value[BsonDocuments.Id] = ids.Generate(document);
-            if (ids.IsRandom)
-                document.RandomId = id;
+            document.GeneratedId = value[BsonDocuments.Id] = ids.Generate(document);
         };
 
     private static void AddKafkaMetadata(SinkDocument document)

@@ -8,7 +8,7 @@ using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
-/// <summary>The sink's configuration, with the overrides of each topic applied. Immutable.</summary>
+/// <summary>The sink's configuration, with the overrides of each topic applied. Not thread-safe.</summary>
 internal sealed class SinkConfig
 {
     private const string OverridePrefix = "topic.override.";

@@ -30,8 +30,8 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false,
         }
     }
 
-    /// <summary>The <c>_id</c> that was randomly generated for this delivery; null if there is none.</summary>
-    public BsonValue? RandomId { get; set; }
+    /// <summary>The <c>_id</c> that the ID strategy has added; null if there is none.</summary>
+    public BsonValue? GeneratedId { get; set; }
 
     /// <summary>Modifies the key. If the key has not been converted to BSON yet, the edit is deferred until the conversion.</summary>
     public void EditKey(Action<BsonDocument> edit)

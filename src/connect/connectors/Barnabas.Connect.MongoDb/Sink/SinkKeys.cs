@@ -34,7 +34,7 @@ internal static class SinkKeys
             .Flag("numeric.times.as.dates", false, "Whether Avro's and Debezium's numeric dates and timestamps are stored as dates, which hold milliseconds.")
             .Text("writemodel.strategy", Package + "writemodel.strategy.DefaultWriteModelStrategy", "The class that builds the write for a record.")
             .Text("delete.writemodel.strategy", Package + "writemodel.strategy.DeleteOneDefaultStrategy", "The class that builds the write for a tombstone.")
-            .Text("document.id.strategy", Package + "processor.id.strategy.BsonOidStrategy", "The class that generates _id.")
+            .Text("document.id.strategy", "", "The class that generates _id. Defaults to an ObjectId that is the same for every delivery of a record.")
             .Flag("document.id.strategy.overwrite.existing", false, "Whether the generated _id replaces an _id in the value.")
             .Choice("document.id.strategy.uuid.format", ["string", "binary"], "The BSON type of the IDs of UuidStrategy.")
             .Choice("document.id.strategy.partial.key.projection.type", ["", .. ProjectionTypes[..^1]], "How PartialKeyStrategy applies its list.")

@@ -36,6 +36,13 @@ internal sealed class TimeSeriesConfig
 
     public bool ConvertsTime { get; }
 
+    /// <summary>Limits a filter to the times of some measurements, because a time series has no index on <c>_id</c>.</summary>
+    public void LimitToTimesOf(IEnumerable<BsonDocument> measurements, BsonDocument filter)
+    {
+        if (measurements.Select(measurement => measurement.Field(_timeField)).OfType<BsonDateTime>().ToList() is { Count: > 0 } times)
+            filter[_timeField] = new BsonDocument { { "$gte", times.Min() }, { "$lte", times.Max() } };
+    }
+
     /// <summary>Returns the settings, or null if the collection is not a time series.</summary>
     public static TimeSeriesConfig? Create(ConfigValues values, TimeProvider time)
     {

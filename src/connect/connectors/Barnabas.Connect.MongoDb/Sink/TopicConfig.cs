@@ -11,11 +11,12 @@ using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
-/// <summary>The settings of one topic, and the steps that turn its records into writes. Immutable; performs no I/O.</summary>
+/// <summary>The settings of one topic, and the steps that turn its records into writes. Performs no I/O; not thread-safe.</summary>
 internal sealed class TopicConfig
 {
     private readonly NamespaceMapper _namespaces;
     private readonly CdcHandler? _cdc;
+    private readonly IdStrategy _ids;
     private readonly List<Action<SinkDocument>> _processors;
     private readonly WriteModelStrategy _strategy;
     private readonly UnchangedFields _unchanged;
@@ -30,7 +31,7 @@ internal sealed class TopicConfig
         Truncates = values.GetBoolean(Truncations.Key);
         _convertsTimes = values.GetBoolean("numeric.times.as.dates");
         TimeSeries = TimeSeriesConfig.Create(values, time);
-        var ids = new IdStrategy(values, time);
+        var ids = _ids = new IdStrategy(values, time);
         _processors = PostProcessors.Create(values, ids, Warnings);
         if (TimeSeries is { ConvertsTime: true })
             _processors.Add(document => TimeSeries.ConvertTime(document, roundings));
@@ -46,13 +47,6 @@ internal sealed class TopicConfig
         {
             string[] unused = ["post.processor.chain", "document.id.strategy", "writemodel.strategy", "delete.on.null.values"];
             Warnings.AddRange(unused.Where(values.IsGiven).Select(key => $"{key} has no effect, because change.data.capture.handler is set."));
-        }
-        else if (ids.IsRandom)
-        {
-            Warnings.Add(
-                "A record without _id gets a random one, so it is stored twice if it is redelivered after a crash. "
-                    + "To avoid duplicates, set document.id.strategy to KafkaMetaDataStrategy or to a strategy based on the key."
-            );
         }
     }
 
@@ -116,13 +110,18 @@ internal sealed class TopicConfig
             var target = _namespaces.Map(document);
             if (_cdc is not null)
             {
-                writes.AddRange(_cdc.Handle(document).ConvertAll(model => Checked(record, target, ReplicatesChanges ? model : KeepUnchanged(record, model))));
+                writes.AddRange(
+                    _cdc.Handle(document).ConvertAll(model => ReplicatesChanges ? Checked(record, target, model) : RowWrite(record, target, model))
+                );
                 return;
             }
 
             foreach (var process in _processors)
                 process(document);
-            writes.Add(Checked(record, target, KeepUnchanged(record, _strategy.CreateModel(document))));
+            var kind = _ids.KindOf(document);
+            var write = Checked(record, target, KeepUnchanged(record, _strategy.CreateModel(document)));
+            write.IdKind = kind;
+            writes.Add(write);
         }
         catch (Exception error) when (error is DataException or RegexMatchTimeoutException or ArgumentException)
         {
@@ -148,6 +147,15 @@ internal sealed class TopicConfig
             // The caller reports the duplicate key instead.
             return null;
         }
+    }
+
+    // The row of a table without a key has no ID of its own.
+    private PendingWrite RowWrite(SinkRecord record, MongoNamespace target, WriteModel<BsonDocument> model)
+    {
+        var write = Checked(record, target, KeepUnchanged(record, model));
+        if (model is InsertOneModel<BsonDocument> { Document: var row } && !row.Contains(BsonDocuments.Id))
+            (row[BsonDocuments.Id], write.IdKind) = (_ids.ObjectIdOf(record), IdKind.Record);
+        return write;
     }
 
     private WriteModel<BsonDocument> KeepUnchanged(SinkRecord record, WriteModel<BsonDocument> model) =>
@@ -187,8 +195,20 @@ internal sealed class PendingWrite(SinkRecord record, TopicConfig config, MongoN
     /// <summary>Whether <see cref="Model"/> replaces an operation that caused a duplicate key.</summary>
     public bool IsFallback { get; set; }
 
-    /// <summary>Whether an earlier attempt ended without a result, so that the server may have applied it.</summary>
+    /// <summary>Whether the server may have applied it, in an attempt that ended without a result or in an earlier delivery.</summary>
     public bool IsUncertain { get; set; }
+
+    public IdKind IdKind { get; set; }
+
+    /// <summary>Whether an earlier delivery of the record had the same generated ID.</summary>
+    public bool HasStableId => IdKind is IdKind.Record or IdKind.Position;
+
+    /// <summary>Whether a lookup has changed the write since it was last sent, so that the error of that request no longer applies.</summary>
+    public bool IsRevised { get; set; }
+
+    /// <summary>Whether the stored document must be read first. Unlike an insert, an update would not reveal that another record has its position.</summary>
+    public bool NeedsLookup =>
+        !IsDone && Error is null && (Model is InsertOneModel<BsonDocument> ? IsUncertain : IdKind == IdKind.Position && Model is UpdateOneModel<BsonDocument>);
 
     /// <summary>Whether the write is acknowledged or reported as an error, so that its offset can be committed. Thread-safe.</summary>
     public bool IsDone

@@ -10,6 +10,8 @@ namespace Barnabas.Connect.MongoDb.Sink;
 /// <summary>Builds the write for a record (<c>writemodel.strategy</c>) or a tombstone (<c>delete.writemodel.strategy</c>).</summary>
 internal sealed class WriteModelStrategy
 {
+    public const string ModifiedAt = "_modifiedTS";
+
     private const string Package = "sink.writemodel.strategy";
     private const string Id = BsonDocuments.Id;
     private const string DeleteById = "DeleteOneDefaultStrategy";
@@ -77,15 +79,6 @@ internal sealed class WriteModelStrategy
 
     private static WriteModel<BsonDocument> Insert(SinkDocument document) => new InsertOneModel<BsonDocument>(document.Value!);
 
-    // An ID that was just generated matches no document, and an insert is much cheaper than an upsert.
-    private static WriteModel<BsonDocument> ReplaceById(SinkDocument document)
-    {
-        var id = IdOf(document);
-        return ReferenceEquals(id, document.RandomId)
-            ? new InsertOneModel<BsonDocument>(WriteModels.Replacement(document.Value!))
-            : WriteModels.Replace(WriteModels.IdEquality(id), document.Value!);
-    }
-
     private static WriteModel<BsonDocument> DeleteByWholeKey(SinkDocument document)
     {
         var key = document.Key ?? throw new DataException($"The record has no key, which {DeleteById} requires");
@@ -119,6 +112,12 @@ internal sealed class WriteModelStrategy
     private static BsonDocument RequireValue(BsonDocument key) =>
         key.ElementCount > 0 && key.Values.All(value => value.IsBsonNull) ? throw new DataException("Every field of the business key is null") : key;
 
+    // An ID that belongs to one record rarely exists. An insert is much cheaper than an upsert, and cannot overwrite another record.
+    private WriteModel<BsonDocument> ReplaceById(SinkDocument document) =>
+        _ids.KindOf(document) == IdKind.Given
+            ? WriteModels.Replace(WriteModels.IdEquality(IdOf(document)), document.Value!)
+            : new InsertOneModel<BsonDocument>(WriteModels.Replacement(document.Value!));
+
     private WriteModel<BsonDocument> DeleteByKey(SinkDocument document) => WriteModels.Delete(BusinessKeyFilter(_ids.Generate(document)));
 
     private BsonDocument TakeBusinessKey(SinkDocument document)
@@ -139,7 +138,7 @@ internal sealed class WriteModelStrategy
     private UpdateOneModel<BsonDocument> UpdateWithTimestamps(BsonDocument filter, BsonDocument value)
     {
         var now = new BsonDateTime(_time.GetUtcNow().ToUnixTimeMilliseconds());
-        value["_modifiedTS"] = now;
+        value[ModifiedAt] = now;
         return WriteModels.Update(filter, new() { { "$set", value }, { "$setOnInsert", new BsonDocument("_insertedTS", now) } }, isUpsert: true);
     }
 }

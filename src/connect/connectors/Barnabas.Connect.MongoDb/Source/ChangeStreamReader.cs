@@ -18,6 +18,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
     private const int FatalError = 280;
     private const int HistoryLost = 286;
     private const int UnknownStage = 40324;
+    private const int CannotSplit = 7182500;
 
     private readonly OplogHistory _history = new(connection, config, logger);
 
@@ -99,6 +100,15 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
                 + "To accept the loss, set mongo.errors.tolerance=all"
         );
 
+    // Hosted services have their own error codes.
+    private static bool MayRejectSplitting(MongoCommandException error) =>
+        error.Code switch
+        {
+            UnknownStage or MongoErrors.StrictApiError => true,
+            FatalError or CannotSplit or MongoErrors.DocumentTooLarge => false,
+            _ => error.ErrorMessage?.Contains(SplitStage[1..], StringComparison.Ordinal) == true,
+        };
+
     private async Task VerifyHistoryAsync(CancellationToken cancellationToken)
     {
         // A configured start time may precede the replica set.
@@ -171,10 +181,6 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
         var isTolerated = config.Values.ToleratesErrors();
         switch (error.Code)
         {
-            case UnknownStage or MongoErrors.StrictApiError when _splits:
-                MongoLogMessages.SplittingUnavailable(logger, error.ErrorMessage);
-                _splits = false;
-                return true;
             case InvalidResumeToken when _hasRead:
                 // The driver resumes with resumeAfter, which does not accept the token of an invalidate event.
                 return true;
@@ -191,7 +197,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
                 MongoLogMessages.HistoryLost(logger, MongoErrors.Describe(error));
                 (Token, _replay, _startTime, _mode) = (null, null, null, Mode.Batches);
                 return true;
-            case MongoErrors.DocumentTooLarge or 7182500:
+            case MongoErrors.DocumentTooLarge or CannotSplit:
                 if (!isTolerated || _mode == Mode.TokenOnly)
                 {
                     throw new ConnectException(
@@ -230,12 +236,28 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
         return new("$replaceWith", new BsonDocument("$cond", new BsonArray { isReduced, reduced, "$$ROOT" }));
     }
 
-    private Task<IChangeStreamCursor<BsonDocument>> OpenAsync(CancellationToken cancellationToken)
+    private async Task<IChangeStreamCursor<BsonDocument>> OpenAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await WatchAsync(_splits, cancellationToken);
+        }
+        catch (MongoCommandException error) when (_splits && MayRejectSplitting(error))
+        {
+            // Only success without the stage proves that it was the cause: an authorization error quotes the whole command.
+            var cursor = await WatchAsync(splits: false, cancellationToken);
+            MongoLogMessages.SplittingUnavailable(logger, error.ErrorMessage);
+            _splits = false;
+            return cursor;
+        }
+    }
+
+    private Task<IChangeStreamCursor<BsonDocument>> WatchAsync(bool splits, CancellationToken cancellationToken)
     {
         var stages = config.Pipeline.Where(stage => !stage.Contains(SplitStage)).ToList();
         if (_mode != Mode.Batches)
             stages.Add(ReducingStage());
-        if (_splits || config.Pipeline.Any(stage => stage.Contains(SplitStage)))
+        if (splits || config.Pipeline.Any(stage => stage.Contains(SplitStage)))
             stages.Add(new(SplitStage, new BsonDocument()));
         var options = new ChangeStreamOptions
         {

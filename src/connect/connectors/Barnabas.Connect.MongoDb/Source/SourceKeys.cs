@@ -30,7 +30,7 @@ internal static class SourceKeys
             .Flag(OldCopyPrefix + "allow.disk.use", true, $"The former name of {CopyPrefix}allow.disk.use.")
             .Flag("publish.full.document.only", false, "Whether the value is the changed document instead of the event.")
             .Flag("publish.full.document.only.tombstone.on.delete", false, "Whether a delete becomes a tombstone if only documents are published.")
-            .Choice("change.stream.full.document", ["", "default", "updateLookup", "whenAvailable", "required"], "Whether update events contain the document.")
+            .Choice("change.stream.full.document", ["updateLookup", "", "default", "whenAvailable", "required"], "Whether update events contain the document.")
             .Choice(
                 "change.stream.full.document.before.change",
                 ["", "default", "off", "whenAvailable", "required"],
