@@ -189,6 +189,9 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
                 JsonOf(events[1]["fullDocument"])
             );
             Assert.NotEmpty(events[1].ToBytes());
+            var place = new Dictionary<string, object?>();
+            Assert.NotNull(config.Formatter.Format(events[0], place, place));
+            Assert.Contains("UTF-8", Assert.Throws<Data.DataException>(() => config.Formatter.Format(events[1], place, place)).Message);
         }
     }
 

@@ -43,9 +43,9 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
     }
 
     [Fact]
-    public async Task By_default_a_null_is_omitted_and_read_as_the_zero_value()
+    public async Task Without_optional_a_null_is_omitted_and_read_as_the_zero_value()
     {
-        var bytes = await WriteAsync(Row(null, ("id", Schema.Int32, 150), ("name", Schema.OptionalString, null)));
+        var bytes = await WriteAsync(Row(null, ("id", Schema.Int32, 150), ("name", Schema.OptionalString, null)), "optional.for.nullables=false");
         Assert.Equal("syntax = 'proto3';\n\nmessage ConnectDefault1 {\n  int32 id = 1;\n  string name = 2;\n}\n", await LatestSchemaAsync());
         Assert.Equal([0, 8, 0x96, 1], bytes[5..]);
         Assert.Equal("", (await ReadRowAsync(bytes)).Get("name"));
@@ -84,6 +84,15 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
     }
 
     [Fact]
+    public async Task A_null_array_is_rejected_unless_it_is_Debeziums_metadata_or_the_settings_accept_it()
+    {
+        (string, Schema, object?) tags = ("tags", SchemaBuilder.Array(Schema.String).Optional().Build(), null);
+        Assert.Equal("tags", (await AssertRejectedAsync("null array", WriteAsync(Row("R", tags)))).Field);
+        Assert.Equal("Struct{tags=[]}", $"{await ReadRowAsync(await WriteAsync(Row("R", tags), "optional.for.nullables=true"))}");
+        Assert.Equal("Struct{tags=[]}", $"{await ReadRowAsync(await WriteAsync(Row("io.debezium.connector.schema.Column", tags)))}");
+    }
+
+    [Fact]
     public async Task Added_column_registers_a_new_version()
     {
         await WriteAsync(Row("R", ("id", Schema.Int32, 1)));
@@ -117,7 +126,8 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
     [InlineData("oneof k { int32 a = 1; string b = 2; }", "{'a':1}", "a=1", "flatten.unions=true")]
     [InlineData("E a = 1; E b = 2; enum E { Z = 0; }", "{'b':7}", "a=Z,b=7")]
     [InlineData("E a = 1; enum E { Z = 0; }", "{}", "a=0", "int.for.enums=true")]
-    [InlineData("uint32 a = 1; uint64 b = 2;", "{'a':4294967295,'b':'18446744073709551615'}", "a=4294967295,b=-1")]
+    [InlineData("uint32 a = 1; uint64 b = 2;", "{'a':4294967295,'b':'9223372036854775807'}", "a=4294967295,b=9223372036854775807")]
+    [InlineData("google.protobuf.Timestamp a = 1;", "{'a':'1970-01-01T00:00:00.001999Z'}", "a=Thu Jan 01 00:00:00.001 UTC 1970")]
     [InlineData("uint64 a = 1;", "{'a':'18446744073709551615'}", "a=18446744073709551615", "uint64.as.decimal=true")]
     [InlineData("google.protobuf.Timestamp a = 1;", "{'a':'1969-12-31T23:59:59.000002Z'}", "a=-999998", "time.unit=micros")]
     [InlineData("google.protobuf.Timestamp a = 1;", "{'a':'1970-01-01T00:00:01.000000002Z'}", "a=1000000002", "time.unit=nanos")]
@@ -135,6 +145,7 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
     [Theory]
     [InlineData("optional int32 a = 1;", "1001", "the field 'M.2'")]
     [InlineData("optional int32 a = 1;", "088080808010", "out of range")]
+    [InlineData("optional uint64 a = 1;", "0880808080808080808001", "uint64.as.decimal")]
     [InlineData("optional string a = 1;", "0A01FF", "UTF-8")]
     [InlineData("repeated LogEntry a = 1; message LogEntry { optional int32 key = 1; optional int32 value = 2; }", "0A0208010A020801", "same key")]
     public async Task A_record_that_would_lose_data_is_rejected(string fields, string hex, string reason) =>
@@ -154,8 +165,8 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
             message M { sint32 a = 9; fixed64 b = 4; oneof k { E c = 2; N d = 3; } repeated E e = 20; map<string, N> f = 5; N g = 6; }
             message N { bool x = 7; } enum E { Z = 0; Y = 5; }
             """;
-        var bytes = await EncodeAsync(Messages, "{'a':-1,'b':'18446744073709551615','c':'Z','e':['Y',8],'f':{'k':{'x':true}},'g':{}}", subject: "other");
-        Assert.Equal(bytes[5..], (await WriteAsync(await ReadRowAsync(bytes)))[5..]);
+        var bytes = await EncodeAsync(Messages, "{'a':-1,'b':'9223372036854775807','c':'Z','e':['Y',8],'f':{'k':{'x':true}},'g':{}}", subject: "other");
+        Assert.Equal(bytes[5..], (await WriteAsync(await ReadRowAsync(bytes), "optional.for.nullables=false"))[5..]);
         Assert.Contains("oneof k {", await LatestSchemaAsync());
     }
 

@@ -10,7 +10,7 @@ public sealed class RandomAvroRecordTests() : RandomRecordTests("AvroConverter",
 
 public sealed class RandomJsonSchemaRecordTests() : RandomRecordTests("JsonSchemaConverter", SchemaRegistry.SchemaType.Json);
 
-public sealed class RandomProtobufRecordTests() : RandomRecordTests("ProtobufConverter", SchemaRegistry.SchemaType.Protobuf, "optional.for.nullables=true");
+public sealed class RandomProtobufRecordTests() : RandomRecordTests("ProtobufConverter", SchemaRegistry.SchemaType.Protobuf);
 
 /// <summary>Any valid record below the limits converts in both directions and keeps its values.</summary>
 public abstract class RandomRecordTests(string converter, SchemaRegistry.SchemaType type, params string[] settings) : ConverterTest(converter, type)

@@ -28,13 +28,34 @@ public sealed class FileTextTests
     }
 
     [Fact]
-    public async Task Invalid_UTF8_is_decoded_as_Windows_1252_and_logged_once()
+    public async Task A_line_with_invalid_bytes_is_a_bad_record()
     {
         await using var source = new FileSource();
-        System.IO.File.WriteAllBytes(source.Log, [.. "größer\n"u8, .. "T\u00FCr "u8[..1], 0xFC, .. "r 5 "u8, 0x80, .. "\n"u8, 0xC4, (byte)'\n']);
-        Assert.Equal(["größer", "Tür 5 €", "Ä"], await source.ReadAsync());
-        Assert.Contains($"{source.Log} that ends at byte 17 is not valid UTF-8", Assert.Single(source.Warnings), StringComparison.Ordinal);
+        System.IO.File.WriteAllBytes(source.Log, [.. "größer\n"u8, 0xB0, 0xA1, .. "\nlast\n"u8]);
+        var lines = await source.ReadAsync();
+        Assert.Equal(("größer", "last"), (lines[0], lines[2]));
+        Assert.Contains("at byte 12 cannot be decoded. It is not valid UTF-8. Set file.encoding", source.Records[1].Defect, StringComparison.Ordinal);
+        Assert.Equal(new byte[] { 0xB0, 0xA1 }, source.Records[1].Value);
     }
+
+    [Theory]
+    [InlineData("CP949", "8C630A", "똠")]
+    [InlineData("EUC-KR", "B0A10D0A", "가")]
+    [InlineData("EUC-KR", "EFBBBFEAB0800A", "가")]
+    [InlineData("windows-1252", "FC800A", "ü€")]
+    [InlineData("UTF-16BE", "AC00000A", "가")]
+    public async Task A_file_without_a_byte_order_mark_is_read_in_the_configured_encoding(string encoding, string hex, string expected)
+    {
+        await using var source = new FileSource { Encoding = encoding };
+        System.IO.File.WriteAllBytes(source.Log, Convert.FromHexString(hex));
+        Assert.Equal([expected], await source.ReadAsync());
+    }
+
+    [Theory]
+    [InlineData("korean-ish")]
+    [InlineData("UTF-32")]
+    public void An_encoding_whose_lines_cannot_be_read_is_rejected(string encoding) =>
+        Assert.Throws<Configuration.ConfigException>(() => LineText.Parse("file.encoding", encoding));
 
     [Fact]
     public async Task Lines_end_with_a_line_feed_a_carriage_return_or_both()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Dates;
 using Barnabas.Connect.Converters;
@@ -13,7 +14,7 @@ namespace Barnabas.Connect.Tests;
 
 /// <summary>
 /// Compares converters, header values and transforms with Apache Kafka's own classes. tests/golden/GoldenConnect.java generated the expected output in
-/// golden/answers.txt from the input in golden/cases.txt.
+/// golden/answers.txt from the input in golden/cases.txt. Unlike in Kafka, a header keeps its text, and a time as a string its milliseconds.
 /// </summary>
 public sealed class GoldenTests
 {
@@ -22,24 +23,39 @@ public sealed class GoldenTests
     // Where a default differs from Kafka's, a key that is set must still have Kafka's meaning.
     private static readonly Dictionary<string, string> KafkaDefaults = new() { ["replace.null.with.default"] = "true", ["decimal.format"] = "BASE64" };
 
-    public static TheoryData<string, string> Cases()
+    private static readonly HashSet<int> Rejected =
+    [
+        .. System
+            .IO.File.ReadLines(Path.Combine(Folder, "rejected.txt"))
+            .Where(line => line[0] != '#')
+            .SelectMany(line => line.Split(' '))
+            .Select(number => int.Parse(number, CultureInfo.InvariantCulture)),
+    ];
+
+    public static TheoryData<int, string, string> Cases()
     {
         var cases = System.IO.File.ReadLines(Path.Combine(Folder, "cases.txt")).Where(line => line.Length > 0 && line[0] != '#');
-        var data = new TheoryData<string, string>();
+        var data = new TheoryData<int, string, string>();
         foreach (var (given, answer) in cases.Zip(System.IO.File.ReadLines(Path.Combine(Folder, "answers.txt"))))
-            data.Add(given, answer);
+            data.Add(data.Count + 1, given, answer);
         return data;
     }
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Output_matches_Apache_Kafka(string given, string expected)
+    public void Output_matches_Apache_Kafka(int line, string given, string expected)
     {
         var cells = given.Split('\t');
         var settings = cells[1] == "-" ? [] : cells[1].Split('|').Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
         var answer = Evaluate(cells[0], settings, cells[2]);
-        if (expected.StartsWith('!'))
+        if (!expected.StartsWith('!') && Rejected.Contains(line))
+            Assert.StartsWith("! DataException", answer, StringComparison.Ordinal);
+        else if (cells[0] == "header" && !expected.StartsWith('!') && !expected.EndsWith($"}} {cells[2]}", StringComparison.Ordinal))
+            Assert.EndsWith($"}} {cells[2]}", answer, StringComparison.Ordinal);
+        else if (expected.StartsWith('!'))
             Assert.StartsWith("!", answer, StringComparison.Ordinal);
+        else if (cells[0] == "string")
+            Assert.Equal(expected, Regex.Replace(answer, @"\.\d{3} UTC", " UTC"));
         else if (settings.ContainsKey("no.schemas"))
             AssertSameWithoutOrder(expected, answer);
         else

@@ -124,7 +124,7 @@ public sealed partial class JdbcSourceTypesTests(PostgreSql server)
     {
         var value = await ReadAsync(dialect, command);
         var json = JsonConverter.WithoutSchemas();
-        json.Configure(new Dictionary<string, string> { ["schemas.enable"] = "false", ["decimal.format"] = "NUMERIC" });
+        json.Configure(new Dictionary<string, string> { ["schemas.enable"] = "false" });
         var text = Encoding.UTF8.GetString(json.FromConnectData("t", new ConnectHeaders([]), value.Schema, value)!)["{\"v\":".Length..^1];
         var name = NameOf(value.Schema.Field("v")!.Schema);
         var isNamed = row.ComesAs.StartsWith("as ", StringComparison.Ordinal) || row.ComesAs.Split(',')[0] == name;

@@ -18,6 +18,16 @@ internal sealed class DateFields(bool isProleptic)
     /// <summary>Whether the two-digit year could fall at either end of the 100-year window.</summary>
     public bool IsYearAmbiguous { get; set; }
 
+    /// <summary>Whether a number is outside the range of its pattern letter.</summary>
+    public bool HasInvalidNumber { get; set; }
+
+    /// <summary>Whether a field is out of range, such as the day of 30 February.</summary>
+    public bool CarriesOver =>
+        HasInvalidNumber
+        || (Has('d') && Has('M') && JavaDate.ToDays(Year, Get('M'), Get('d'), isProleptic) >= JavaDate.ToDays(Year, Get('M') + 1, 1, isProleptic));
+
+    private long Year => (Has('y') ? Get('y') : 1970L) is var year && Has('G') && Get('G') == 0 ? 1 - year : year;
+
     /// <param name="letter">The letter of the pattern.</param>
     /// <param name="value">The field value. Weekdays start at 0 for Sunday, except with the letter u.</param>
     public void Set(char letter, int value)
@@ -56,9 +66,7 @@ internal sealed class DateFields(bool isProleptic)
     {
         if (Has('Y') && Order('Y') > Order('y'))
             return WeekDate(Get('Y'), Has('w') ? Get('w') : 1, Get('E'));
-        long year = Has('y') ? Get('y') : 1970;
-        if (Has('G') && Get('G') == 0)
-            year = 1 - year;
+        var year = Year;
         var month = Has('M') ? Get('M') : 1;
         var weekday = Order('E');
         var ways = new (char By, int Order)[]

@@ -25,6 +25,9 @@ public sealed class JavaDateFormat
     /// <summary>Whether dates before October 1582 are Gregorian, as in SQL, instead of Julian, as in Java.</summary>
     internal bool IsProleptic { get; init; }
 
+    /// <summary>Whether text with an out-of-range field is rejected.</summary>
+    internal bool IsStrict { get; init; }
+
     /// <summary>Formats an instant.</summary>
     public string Format(DateTimeOffset instant)
     {
@@ -50,7 +53,7 @@ public sealed class JavaDateFormat
 
     /// <summary>Parses a date leniently, as Java does: out-of-range fields carry over, and trailing text is ignored.</summary>
     /// <returns>False if the text does not match the pattern or is outside the years 1 to 9999.</returns>
-    public bool TryRead(string text, out DateTime utc) => _reader.TryRead(text, IsProleptic, out utc);
+    public bool TryRead(string text, out DateTime utc) => _reader.TryRead(text, IsProleptic, IsStrict, out utc);
 
     private static void Append(StringBuilder text, DateToken token, JavaDate date, TimeSpan time)
     {

@@ -16,7 +16,7 @@ internal sealed class JavaDateReader
         _centuryStart = now.AddYears(-80);
     }
 
-    public bool TryRead(string text, bool isProleptic, out DateTime utc)
+    public bool TryRead(string text, bool isProleptic, bool isStrict, out DateTime utc)
     {
         utc = default;
         var fields = new DateFields(isProleptic);
@@ -37,7 +37,7 @@ internal sealed class JavaDateReader
                 return false;
         }
 
-        if (at == 0)
+        if (at == 0 || (isStrict && fields.CarriesOver))
             return false;
         if (fields.ToUtc(_zone) is not { } read)
             return false;
@@ -67,8 +67,26 @@ internal sealed class JavaDateReader
         if (token.Letter is 'y' or 'Y' && token.Count <= 2 && at - first == 2 && char.IsDigit(text[first]) && char.IsDigit(text[first + 1]))
             value = Century(value, fields);
         fields.Set(token.Letter, value);
+        fields.HasInvalidNumber |= !IsInRange(token, value, at - first);
         return true;
     }
+
+    // Java reads the fraction .5 as 5 milliseconds, and .123456 as 123 seconds.
+    private static bool IsInRange(DateToken token, int value, int digits) =>
+        digits < 10
+        && token.Letter switch
+        {
+            'M' or 'L' => value is >= 1 and <= 12,
+            'd' => value >= 1,
+            'D' => value is >= 1 and <= 366,
+            'w' => value is >= 1 and <= 53,
+            'H' or 'k' => value is >= 0 and <= 24,
+            'h' or 'K' => value is >= 0 and <= 12,
+            'm' => value is >= 0 and <= 59,
+            's' => value is >= 0 and <= 60,
+            'S' => value == 0 || (value is > 0 and <= 999 && (token.Count < 3 || digits == 3 || digits == token.Count)),
+            _ => true,
+        };
 
     private int Century(int year, DateFields fields)
     {

@@ -10,9 +10,6 @@ public interface IDescribedConverter
     /// <summary>The converter's configuration keys.</summary>
     ConfigDef Config { get; }
 
-    /// <summary>A warning if the configured converter would change the values of a source or block its schema evolution; otherwise null.</summary>
+    /// <summary>A warning if the configured converter would block a source's schema evolution; otherwise null.</summary>
     string? SourceWarning { get; }
-
-    /// <summary>Receives a warning when the converter first changes a value that it reads.</summary>
-    Action<string> Warn { get; set; }
 }

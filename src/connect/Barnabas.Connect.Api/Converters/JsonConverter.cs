@@ -20,7 +20,6 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     private bool _hasSchemas;
     private Schema? _configuredSchema;
     private int _cacheSize;
-    private bool _isDecimalFormatGiven;
     private JsonValues _values = new(false, false);
 
     /// <summary>The configuration definition.</summary>
@@ -46,14 +45,12 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     {
         var values = Definition.Parse(configs);
         _hasSchemas = values.GetBoolean("schemas.enable");
-        _isDecimalFormatGiven = values.IsGiven("decimal.format");
         _envelope.Clear();
         _cacheSize = values.GetInt("schemas.cache.size");
-        _values = new JsonValues(
-            values.GetString("decimal.format").Equals("NUMERIC", StringComparison.OrdinalIgnoreCase),
-            values.GetBoolean("replace.null.with.default"),
-            roundsNumbers: false
-        );
+        // Base64 cannot be decoded without the schema's scale. A key keeps it, because other bytes would move the key to another partition.
+        var isPlain = !values.IsGiven("decimal.format") && !_hasSchemas && !_isKey;
+        var isNumeric = isPlain || values.GetString("decimal.format").Equals("NUMERIC", StringComparison.OrdinalIgnoreCase);
+        _values = new JsonValues(isNumeric, values.GetBoolean("replace.null.with.default"), roundsNumbers: false) { UnwrapsDecimals = isPlain };
         _configuredSchema = _hasSchemas && values.FindString("schema.content") is { Length: > 0 } content ? ParseSchema(content) : null;
     }
 
@@ -120,9 +117,6 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
 
     /// <inheritdoc/>
     public SchemaAndValue ToConnectHeader(string topic, string key, byte[]? bytes) => ToConnectData(topic, ConnectHeaders.Empty, bytes);
-
-    /// <summary>Sets a callback for the first decimal that is written as Base64 without its scale, unless the user has chosen that format.</summary>
-    internal void WatchForUnreadableDecimal(Action callback) => _values.OnBase64Decimal = _hasSchemas || _isDecimalFormatGiven ? null : callback;
 
     // Windows tools write a byte order mark, and C programs often send a string's terminating NUL.
     private static ReadOnlyMemory<byte> Trim(byte[] bytes)

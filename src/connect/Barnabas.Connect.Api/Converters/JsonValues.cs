@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Barnabas.Configuration.Validation;
@@ -14,6 +15,8 @@ namespace Barnabas.Connect.Converters;
 [Experimental(Experiments.ConnectorHooks)]
 public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool roundsNumbers = true)
 {
+    private const string VariableScaleDecimal = "io.debezium.data.VariableScaleDecimal";
+
     // An element's raw text may use any syntax that its document allowed.
     private static readonly JsonReaderOptions AlreadyParsed = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
@@ -22,8 +25,8 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
     private (object? Values, byte[] Json) _lastShared = (null, []);
     private long _values;
 
-    /// <summary>Called once, when the first decimal is written as Base64.</summary>
-    internal Action? OnBase64Decimal { get; set; }
+    /// <summary>Whether Debezium's decimal without a fixed scale is written as a number instead of a struct.</summary>
+    public bool UnwrapsDecimals { get; init; }
 
     /// <summary>Resets the count of the values that have been read.</summary>
     internal void BeginRecord() => _values = 0;
@@ -68,7 +71,11 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
         {
             return schema.Name is not null && LogicalTypes.IsLogical(schema) ? ReadLogical(schema, json) : ReadPlain(schema, json);
         }
-        catch (Exception error) when (error is InvalidOperationException or FormatException or OverflowException)
+        catch (OverflowException error)
+        {
+            throw new DataException($"The number exceeds the range or precision of {schema}. Declare a wider type in the schema.", error);
+        }
+        catch (Exception error) when (error is InvalidOperationException or FormatException)
         {
             throw new DataException($"A JSON value of kind {json.ValueKind} does not match the schema {schema}: {error.Message}", error);
         }
@@ -87,8 +94,6 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
                 break;
             case (LogicalTypes.Decimal, BigDecimal number):
                 json.Base64(LogicalTypes.ToBytes(number, schema));
-                OnBase64Decimal?.Invoke();
-                OnBase64Decimal = null;
                 break;
             case (LogicalTypes.Date, DateTime date):
                 json.Number(LogicalTypes.ToDays(date));
@@ -167,6 +172,12 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
 
     private void WriteStruct(JsonText json, Struct structure)
     {
+        if (UnwrapsDecimals && structure.Schema is { Name: VariableScaleDecimal, Fields: [{ Name: "scale" }, { Name: "value" }] })
+        {
+            WritePlain(json, null, DecimalOf(structure));
+            return;
+        }
+
         json.BeginObject();
         foreach (ref readonly var entry in _names.Of(structure.Schema).AsSpan())
         {
@@ -199,6 +210,14 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
         }
 
         json.EndObject();
+    }
+
+    private static BigDecimal DecimalOf(Struct number)
+    {
+        if (number.Get("scale") is not int scale || number.Get("value") is not byte[] unscaled)
+            throw new DataException("A VariableScaleDecimal has an invalid scale or value.");
+        ConverterLimits.CheckDecimal(unscaled.Length);
+        return new(new BigInteger(unscaled, isBigEndian: true), scale);
     }
 
     // The events of a snapshot share the values of their source struct, which is half of their JSON.
@@ -254,7 +273,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
             LogicalTypes.Time => LogicalTypes.FromMillisecondsOfDay(json.GetInt32()),
             LogicalTypes.Timestamp => LogicalTypes.FromMilliseconds(json.GetInt64()),
             _ => json.ValueKind == JsonValueKind.Number
-                ? BigDecimal.Parse(json.GetRawText())
+                ? ReadDecimal(json, LogicalTypes.ScaleOf(schema))
                 : LogicalTypes.FromBytes(
                     json.GetBytesFromBase64() is { Length: > 0 } bytes ? bytes : throw new FormatException("The decimal value is empty."),
                     schema
@@ -264,12 +283,12 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
     private object ReadPlain(Schema schema, JsonElement json) =>
         schema.Type switch
         {
-            SchemaType.Int8 => unchecked((sbyte)ReadInteger(json)),
-            SchemaType.Int16 => unchecked((short)ReadInteger(json)),
-            SchemaType.Int32 => unchecked((int)ReadInteger(json)),
+            SchemaType.Int8 => checked((sbyte)ReadInteger(json)),
+            SchemaType.Int16 => checked((short)ReadInteger(json)),
+            SchemaType.Int32 => checked((int)ReadInteger(json)),
             SchemaType.Int64 => ReadInteger(json),
-            SchemaType.Float32 => json.ValueKind == JsonValueKind.String ? (float)ReadNonFinite(json) : json.GetSingle() + 0f,
-            SchemaType.Float64 => json.ValueKind == JsonValueKind.String ? ReadNonFinite(json) : json.GetDouble() + 0d,
+            SchemaType.Float32 => json.ValueKind == JsonValueKind.String ? (float)ReadNonFinite(json) : RequireExact(json.GetSingle(), json) + 0f,
+            SchemaType.Float64 => json.ValueKind == JsonValueKind.String ? ReadNonFinite(json) : RequireExact(json.GetDouble(), json) + 0d,
             SchemaType.Boolean => json.GetBoolean(),
             SchemaType.String => json.GetString()!,
             SchemaType.Bytes => json.GetBytesFromBase64(),
@@ -288,11 +307,20 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
             var text => throw new FormatException($"\"{text}\" is not a number"),
         };
 
-    // Out-of-range numbers wrap around and fractions are truncated, as in Kafka Connect.
+    // 1.0 and 1e3 are integers too.
     private static long ReadInteger(JsonElement json) =>
         json.TryGetInt64(out var whole) ? whole
-        : json.TryGetDecimal(out var exact) ? unchecked((long)(Int128)exact)
-        : (long)json.GetDouble();
+        : Math.Abs(json.GetDouble()) is 0 or (>= 1 and <= long.MaxValue) ? (long)ReadDecimal(json, 0).WithScale(0).Unscaled
+        : throw new OverflowException();
+
+    // Sinks create a column with the schema's scale, and a database would round to it.
+    private static BigDecimal ReadDecimal(JsonElement json, int scale) =>
+        BigDecimal.Parse(json.GetRawText()) is var number && (number.Scale <= scale || (number.Unscaled % BigInteger.Pow(10, number.Scale - scale)).IsZero)
+            ? number
+            : throw new OverflowException();
+
+    private static T RequireExact<T>(T nearest, JsonElement json)
+        where T : struct, IFloatingPoint<T> => JsonNumber.IsExact(nearest, JsonMarshal.GetRawUtf8Value(json)) ? nearest : throw new OverflowException();
 
     private List<object?> ReadArray(Schema schema, JsonElement json)
     {
@@ -316,7 +344,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
             if (json.ValueKind != JsonValueKind.Object)
                 throw new DataException("Maps with string fields should be encoded as JSON objects, but found " + Kind(json));
             foreach (var property in json.EnumerateObject())
-                map[property.Name] = Read(schema.ValueSchema, property.Value);
+                JsonMembers.Add(map, property.Name, Read(schema.ValueSchema, property.Value));
             return map;
         }
 
@@ -328,7 +356,7 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
                 throw new DataException(
                     "Found invalid map entry, expected length 2 but found " + (pair.ValueKind == JsonValueKind.Array ? pair.GetArrayLength() : 0)
                 );
-            map[Read(schema.KeySchema, pair[0]) ?? throw new DataException("A map's key is null.")] = Read(schema.ValueSchema, pair[1]);
+            JsonMembers.Add(map, Read(schema.KeySchema, pair[0]) ?? throw new DataException("A map's key is null."), Read(schema.ValueSchema, pair[1]));
         }
 
         return map;
@@ -377,7 +405,9 @@ public sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool ro
 
     private Struct ReadFieldsByName(Struct structure, JsonElement json)
     {
-        var members = JsonMembers.ByField(structure.Schema, json, out _);
+        var members = JsonMembers.ByField(structure.Schema, json, out var undeclared);
+        if (undeclared is not null)
+            throw new DataException($"The schema does not declare the field '{JsonMembers.Abbreviate(undeclared)}', whose value would be lost.");
         foreach (var field in structure.Schema.Fields)
             structure.Put(field, ReadField(field, members[field.Index]));
         return structure;

@@ -58,9 +58,7 @@ internal sealed class SchemalessJson(bool roundsNumbers)
                 {
                     var name = ReadName(ref reader, position++);
                     reader.Read();
-
-                    // If a name is repeated, its last value wins.
-                    map[name] = ReadValue(ref reader, ref position);
+                    JsonMembers.Add(map, name, ReadValue(ref reader, ref position));
                 }
 
                 return map;

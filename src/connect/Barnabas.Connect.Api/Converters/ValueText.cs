@@ -3,7 +3,7 @@ using Barnabas.Configuration.Validation;
 
 namespace Barnabas.Connect.Converters;
 
-/// <summary>Formats values like Java's <c>toString</c>, for the string converter.</summary>
+/// <summary>Formats values like Java's <c>toString</c>, for the string converter. Unlike in Java, a time keeps its milliseconds.</summary>
 public static class ValueText
 {
     /// <summary>Formats a non-null value.</summary>
@@ -15,7 +15,10 @@ public static class ValueText
             bool flag => flag ? "true" : "false",
             double number => JavaDouble.ToText(number),
             float number => JavaDouble.ToText(number),
-            DateTime instant => instant.ToString("ddd MMM dd HH:mm:ss 'UTC' yyyy", CultureInfo.InvariantCulture),
+            DateTime instant => instant.ToString(
+                instant.Millisecond == 0 ? "ddd MMM dd HH:mm:ss 'UTC' yyyy" : "ddd MMM dd HH:mm:ss.fff 'UTC' yyyy",
+                CultureInfo.InvariantCulture
+            ),
             IReadOnlyDictionary<object, object?> map => "{"
                 + string.Join(", ", map.Select(pair => Of(pair.Key) + "=" + (pair.Value is null ? "null" : Of(pair.Value))))
                 + "}",

@@ -1,13 +1,12 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
-using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Converters;
 
 /// <summary>
-/// Parses and formats header values like Kafka Connect's <c>Values</c>. Recognizes booleans, numbers (as the smallest type that fits), ISO dates, and
+/// Parses header values like Kafka Connect's <c>Values</c>. Recognizes booleans, numbers (as the smallest type that fits), ISO dates, and
 /// JSON-style lists and maps. Anything else is a string.
 /// </summary>
 internal static class SimpleValues
@@ -22,16 +21,10 @@ internal static class SimpleValues
         if (text.Length == 0)
             return new(Schema.String, text);
         var at = 0;
-        // A string value is returned unchanged, including its whitespace.
-        return TryParse(text, ref at, 0) is { Value: not string } parsed && SkipSpace(text, at) == text.Length ? parsed : new(Schema.String, text);
-    }
-
-    /// <summary>Formats a value as a string.</summary>
-    public static string ToText(Schema? schema, object? value)
-    {
-        var text = new StringBuilder();
-        Append(text, value, isNested: false);
-        return text.ToString();
+        // Text such as 007 or 1.10 stays a string, because its number would be written differently.
+        return TryParse(text, ref at, 0) is { Value: not (null or string) and var value } parsed && HeaderText.Of(value) == text
+            ? parsed
+            : new(Schema.String, text);
     }
 
     private static SchemaAndValue? TryParse(string text, ref int at, int depth)
@@ -304,73 +297,6 @@ internal static class SimpleValues
 
     private static object? Widen(object? value, Schema? schema) =>
         schema is { Name: null } && Rank(schema) > 0 ? Transforms.CastValue.To(value, schema.Type) : value;
-
-    private static void Append(StringBuilder text, object? value, bool isNested)
-    {
-        switch (value)
-        {
-            case null:
-                text.Append("null");
-                break;
-            case string plain when !isNested:
-                text.Append(plain);
-                break;
-            case string quoted:
-                text.Append('"').Append(quoted.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)).Append('"');
-                break;
-            case byte[] bytes:
-                Append(text, Convert.ToBase64String(bytes), isNested);
-                break;
-            case DateTime instant:
-                text.Append(DateText(instant));
-                break;
-            case double number:
-                text.Append(JavaDouble.ToText(number));
-                break;
-            case float number:
-                text.Append(JavaDouble.ToText(number));
-                break;
-            case IReadOnlyDictionary<object, object?> map:
-                AppendEntries(text, map);
-                break;
-            case Struct fields:
-                AppendEntries(text, fields.Schema.Fields.Select(field => KeyValuePair.Create((object)field.Name, fields.Get(field))));
-                break;
-            case IReadOnlyList<object?> list:
-                text.Append('[');
-                for (var i = 0; i < list.Count; i++)
-                {
-                    if (i > 0)
-                        text.Append(',');
-                    Append(text, list[i], isNested: true);
-                }
-
-                text.Append(']');
-                break;
-            default:
-                text.Append(ValueText.Of(value));
-                break;
-        }
-    }
-
-    private static void AppendEntries(StringBuilder text, IEnumerable<KeyValuePair<object, object?>> entries)
-    {
-        text.Append('{');
-        foreach (var (index, (key, entry)) in entries.Index())
-        {
-            if (index > 0)
-                text.Append(',');
-            Append(text, key, isNested: true);
-            text.Append(':');
-            Append(text, entry, isNested: true);
-        }
-        text.Append('}');
-    }
-
-    private static string DateText(DateTime instant) =>
-        instant.TimeOfDay == TimeSpan.Zero ? instant.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)
-        : instant.Date == DateTime.UnixEpoch ? instant.ToString("HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
-        : instant.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     private static int SkipSpace(string text, int at)
     {

@@ -9,12 +9,15 @@ namespace Barnabas.Connect.Converters;
 /// <summary>Converts strings using UTF-8 or <c>converter.encoding</c>. Other values are formatted like Java's <c>toString</c>.</summary>
 public sealed class StringConverter : IConverter, IHeaderConverter
 {
-    private Encoding _encoding = Encoding.UTF8;
+    private const string EncodingKey = "converter.encoding";
+    private const string Advice = $"Set the converter's {EncodingKey} to the text's character set, or use ByteArrayConverter for binary data.";
+
+    private Encoding _encoding = StrictText.Utf8;
 
     /// <summary>The configuration definition.</summary>
     public static ConfigDef Definition { get; } =
         new ConfigDef().Define(
-            new("converter.encoding", ConfigType.String)
+            new(EncodingKey, ConfigType.String)
             {
                 Default = "UTF-8",
                 Importance = ConfigImportance.High,
@@ -30,26 +33,16 @@ public sealed class StringConverter : IConverter, IHeaderConverter
     public void Configure(IReadOnlyDictionary<string, string> configs, bool isKey) => Configure(configs);
 
     /// <inheritdoc/>
-    public void Configure(IReadOnlyDictionary<string, string> configs)
-    {
-        var name = Definition.Parse(configs).GetString("converter.encoding");
-        try
-        {
-            _encoding = name is "UTF8" or "UTF-8" ? Encoding.UTF8 : CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
-        }
-        catch (ArgumentException)
-        {
-            throw new ConfigException("converter.encoding", name, "unknown character set");
-        }
-    }
+    public void Configure(IReadOnlyDictionary<string, string> configs) =>
+        _encoding = StrictText.Parse(EncodingKey, Definition.Parse(configs).GetString(EncodingKey));
 
     /// <inheritdoc/>
     public byte[]? FromConnectData(string topic, ConnectHeaders headers, Schema? schema, object? value) =>
-        value is null ? null : _encoding.GetBytes(ValueText.Of(value));
+        value is null ? null : StrictText.Encode(_encoding, ValueText.Of(value));
 
     /// <inheritdoc/>
     public SchemaAndValue ToConnectData(string topic, ConnectHeaders headers, byte[]? bytes) =>
-        new(Schema.OptionalString, bytes is null ? null : _encoding.GetString(bytes));
+        new(Schema.OptionalString, bytes is null ? null : StrictText.Decode(_encoding, bytes, "The text", Advice));
 
     /// <inheritdoc/>
     public byte[]? FromConnectHeader(string topic, string key, Schema? schema, object? value) => FromConnectData(topic, ConnectHeaders.Empty, schema, value);

@@ -49,7 +49,6 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             WaitsFor = Waits.Retrying,
             WriteDeadLetter = setup.DeadLetters is null ? null : WatchDeadLetterAsync,
         };
-        setup.Pipeline.WatchForUnreadableDecimals(converter => SourceTaskLogMessages.DecimalAsBase64(logger, id, converter));
         setup.Topics.Watch = topic => Watch("the topic {0} to be created", topic);
         WantsRecordCommits = IsOverridden(task.CommitRecordAsync);
         WantsCommits = IsOverridden(task.CommitAsync);
@@ -107,7 +106,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         _skipped.Publish(Services?.Metrics);
         if (Setup.Pipeline.ValueConverter is IDescribedConverter { SourceWarning: { } warning })
-            TaskLogMessages.ConverterChangesValues(Logger, Id, warning);
+            TaskLogMessages.ConverterWarning(Logger, Id, warning);
         using (Watch("the task's StartAsync call to return"))
             await Source.StartAsync(CreateContext(), Setup.TaskConfigs, Stopping);
         Conversion.Journal = Journal = Source.Journal;

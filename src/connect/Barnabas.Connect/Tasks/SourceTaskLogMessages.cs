@@ -26,13 +26,6 @@ internal static partial class SourceTaskLogMessages
     )]
     public static partial void MirrorFailed(ILogger logger, string topic, string reason);
 
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Task {Task} wrote a decimal to plain JSON as Base64, which consumers cannot decode without its scale. "
-            + "Set {Converter}.decimal.format=NUMERIC to write numbers, or BASE64 to keep this format."
-    )]
-    public static partial void DecimalAsBase64(ILogger logger, ConnectorTaskId task, string converter);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} paused the source partition {Partition}: {Reason}. Retrying.")]
     public static partial void PartitionPaused(ILogger logger, ConnectorTaskId task, string partition, string reason);
 

@@ -57,7 +57,7 @@ internal static partial class TaskLogMessages
     public static partial void SkippedTotal(ILogger logger, ConnectorTaskId task, long count);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: {Warning}")]
-    public static partial void ConverterChangesValues(ILogger logger, ConnectorTaskId task, string warning);
+    public static partial void ConverterWarning(ILogger logger, ConnectorTaskId task, string warning);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -91,13 +91,6 @@ public sealed record TaskPipeline
         return OmittedConverters.Contains(key) ? $" ({UnusedKeys.DescribeOmitted(key)})" : null;
     }
 
-    /// <summary>Sets a callback that receives a converter's key, once, if that converter writes a decimal that consumers cannot decode.</summary>
-    internal void WatchForUnreadableDecimals(Action<string> callback)
-    {
-        (KeyConverter as JsonConverter)?.WatchForUnreadableDecimal(() => callback("key.converter"));
-        (ValueConverter as JsonConverter)?.WatchForUnreadableDecimal(() => callback("value.converter"));
-    }
-
     /// <summary>Serializes a record's headers.</summary>
     internal List<RecordHeader> HeadersOf(ConnectRecord record) =>
         [

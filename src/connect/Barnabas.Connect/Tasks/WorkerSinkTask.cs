@@ -122,8 +122,6 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     protected override async Task ExecuteAsync()
     {
         _skipped.Publish(Services?.Metrics);
-        foreach (var converter in new[] { _setup.Pipeline.KeyConverter, _setup.Pipeline.ValueConverter }.OfType<IDescribedConverter>())
-            converter.Warn = warning => TaskLogMessages.ConverterChangesValues(Logger, Id, warning);
         _context = CreateContext();
         _partitions = new SinkPartitions(_setup.Consumer, _context, _offsets, _batch, _ledger);
         using (Watch("the task's StartAsync call to return"))

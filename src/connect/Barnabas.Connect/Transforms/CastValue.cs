@@ -7,7 +7,8 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Transforms;
 
 /// <summary>
-/// Casts values between primitive types with Java's semantics: integers keep their low bits, floats are truncated, and dates use their numeric encoding.
+/// Casts values between primitive types. As in Java, an integer drops the fraction, a float rounds, and dates use their numeric encoding. A value outside the
+/// type's range is rejected.
 /// </summary>
 internal static class CastValue
 {
@@ -22,68 +23,71 @@ internal static class CastValue
         if (value is Struct or IReadOnlyList<object?> or IReadOnlyDictionary<object, object?> || (value is byte[] && type != SchemaType.String))
             throw new DataException($"Cast transformation does not support casting from {ConnectValues.JavaName(value)} to {SchemaTypes.NameOf(type)}");
         if (type == SchemaType.String)
-            return value is DateTime ? SimpleValues.ToText(schema, value) : ValueText.Of(value);
+            return HeaderText.Of(value);
         if (value is DateTime instant)
-            value = Encoded(instant, schema);
-        return type switch
+            value = LogicalTypes.ToInteger(instant, schema ?? LogicalTypes.TimestampSchema);
+        try
         {
-            SchemaType.Boolean => value switch
+            return type switch
             {
-                bool flag => flag,
-                string text => text.Equals("true", StringComparison.OrdinalIgnoreCase),
-                _ => ToInt64(value) != 0,
-            },
-            SchemaType.Float32 => (float)ToDouble(value),
-            SchemaType.Float64 => ToDouble(value),
-            SchemaType.Int8 => value is string text ? (sbyte)ParseInteger(text, sbyte.MinValue, sbyte.MaxValue) : unchecked((sbyte)ToInt32(value)),
-            SchemaType.Int16 => value is string text ? (short)ParseInteger(text, short.MinValue, short.MaxValue) : unchecked((short)ToInt32(value)),
-            SchemaType.Int32 => value is string text ? (int)ParseInteger(text, int.MinValue, int.MaxValue) : ToInt32(value),
-            SchemaType.Int64 => value is string text ? ParseInteger(text, long.MinValue, long.MaxValue) : ToInt64(value),
-            _ => throw new DataException($"{type} is not supported in the Cast transformation."),
-        };
+                SchemaType.Boolean => ToBoolean(value),
+                SchemaType.Float32 => ToSingle(ToDouble(value)),
+                SchemaType.Float64 => ToDouble(value),
+                SchemaType.Int8 => checked((sbyte)ToInt64(value)),
+                SchemaType.Int16 => checked((short)ToInt64(value)),
+                SchemaType.Int32 => checked((int)ToInt64(value)),
+                SchemaType.Int64 => ToInt64(value),
+                _ => throw new DataException($"{type} is not supported in the Cast transformation."),
+            };
+        }
+        catch (Exception error) when (error is OverflowException or FormatException)
+        {
+            throw new DataException($"Value ({ValueText.Of(value)}) was out of range for requested data type {SchemaTypes.NameOf(type)}", error);
+        }
     }
 
-    private static long Encoded(DateTime instant, Schema? schema) =>
-        schema?.Name switch
-        {
-            LogicalTypes.Date => LogicalTypes.ToDays(instant),
-            LogicalTypes.Time => LogicalTypes.ToMillisecondsOfDay(instant),
-            _ => LogicalTypes.ToMilliseconds(instant),
-        };
-
-    private static double ToDouble(object value) =>
+    // Java reads any other text, and a fraction between -1 and 1, as false.
+    private static bool ToBoolean(object value) =>
         value switch
         {
-            bool flag => flag ? 1 : 0,
-            string text => JavaDouble.TryParse(text.Trim(), out var number) ? number : throw OutOfRange(text),
-            BigDecimal number => number.ToDouble(),
-            _ => Convert.ToDouble(value, CultureInfo.InvariantCulture),
+            string text when text.Equals("true", StringComparison.OrdinalIgnoreCase) => true,
+            string text => text.Equals("false", StringComparison.OrdinalIgnoreCase) ? false : throw new FormatException("The text is neither true nor false."),
+            _ => Math.Abs(ToDouble(value)) switch
+            {
+                0 => false,
+                >= 1 => true,
+                _ => throw new OverflowException(),
+            },
         };
 
-    // An out-of-range float saturates. Other numbers keep their low bits.
-    private static int ToInt32(object value) =>
-        value is double or float ? (int)Convert.ToDouble(value, CultureInfo.InvariantCulture) : unchecked((int)ToInt64(value));
+    private static float ToSingle(double number) =>
+        (float)number is var single && float.IsFinite(single) == double.IsFinite(number) && (single == 0) == (number == 0)
+            ? single
+            : throw new OverflowException();
+
+    private static double ToDouble(object value)
+    {
+        var number = value switch
+        {
+            string text => JavaDouble.TryParse(text.Trim(), out var parsed) ? parsed : throw new FormatException("The text is not a number."),
+            BigDecimal exact => exact.ToDouble(),
+            _ => Convert.ToDouble(value, CultureInfo.InvariantCulture),
+        };
+        return double.IsInfinity(number) && !ValueText.Of(value).Contains("Infinity", StringComparison.Ordinal) ? throw new OverflowException() : number;
+    }
 
     private static long ToInt64(object value) =>
         value switch
         {
-            bool flag => flag ? 1 : 0,
-            BigDecimal { Scale: > 0 } number => LowBits(BigInteger.Divide(number.Unscaled, BigInteger.Pow(10, number.Scale))),
-            BigDecimal number => LowBits(number.Unscaled * BigInteger.Pow(10, -number.Scale)),
-            double or float => (long)Convert.ToDouble(value, CultureInfo.InvariantCulture),
+            // Java accepts any Unicode decimal digit.
+            string text => long.Parse(
+                string.Concat(text.Select(c => char.IsDigit(c) ? (char)('0' + (int)char.GetNumericValue(c)) : c)),
+                NumberStyles.AllowLeadingSign,
+                CultureInfo.InvariantCulture
+            ),
+            BigDecimal { Scale: > 0 } number => (long)BigInteger.Divide(number.Unscaled, BigInteger.Pow(10, number.Scale)),
+            BigDecimal number => (long)number.WithScale(0).Unscaled,
+            double or float => checked((long)Convert.ToDouble(value, CultureInfo.InvariantCulture)),
             _ => Convert.ToInt64(value, CultureInfo.InvariantCulture),
         };
-
-    private static long LowBits(BigInteger number) => unchecked((long)(ulong)(number & ulong.MaxValue));
-
-    // Java accepts any Unicode decimal digit.
-    private static long ParseInteger(string text, long least, long most)
-    {
-        var digits = string.Concat(text.Select(c => char.IsDigit(c) ? (char)('0' + (int)char.GetNumericValue(c)) : c));
-        return long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most
-            ? number
-            : throw OutOfRange(text);
-    }
-
-    private static DataException OutOfRange(string text) => new($"Value ({text}) was out of range for requested data type");
 }

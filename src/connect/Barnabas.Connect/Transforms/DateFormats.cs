@@ -12,7 +12,7 @@ internal static class DateFormats
     {
         try
         {
-            return new JavaDateFormat(pattern, TimeZoneInfo.Utc, TimeProvider.System) { IsProleptic = isProleptic };
+            return new JavaDateFormat(pattern, TimeZoneInfo.Utc, TimeProvider.System) { IsProleptic = isProleptic, IsStrict = true };
         }
         catch (FormatException error)
         {
@@ -22,5 +22,10 @@ internal static class DateFormats
 
     /// <exception cref="DataException">The text does not match the pattern.</exception>
     public static DateTime Read(this JavaDateFormat format, string text, string pattern) =>
-        format.TryRead(text, out var utc) ? utc : throw new DataException($"Could not parse timestamp: value ({text}) does not match pattern ({pattern})");
+        format.TryRead(text, out var utc)
+            ? utc
+            : throw new DataException(
+                $"Could not parse timestamp: value ({text}) does not match pattern ({pattern})"
+                    + (pattern.Contains('S', StringComparison.Ordinal) ? ". S counts milliseconds. To read ISO 8601 with other fractions, omit format." : "")
+            );
 }

@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Records;
 
@@ -49,7 +50,7 @@ public sealed class Flatten(RecordPart part) : ITransformation
             if (value is IReadOnlyDictionary<object, object?> nested)
                 FlattenMap(nested, name, flat);
             else
-                flat[name] = value;
+                JsonMembers.Add(flat, name, value);
         }
     }
 

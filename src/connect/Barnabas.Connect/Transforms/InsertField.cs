@@ -64,7 +64,7 @@ public sealed class InsertField(RecordPart part) : ITransformation
             {
                 var inserted = insertion.Read(record);
                 if (inserted is not null || !insertion.IsTimestamp)
-                    map[insertion.Name] = inserted is DateTime instant ? LogicalTypes.ToMilliseconds(instant) : inserted;
+                    RecordParts.Insert(map, insertion.Name, inserted is DateTime instant ? LogicalTypes.ToMilliseconds(instant) : inserted);
             }
 
             return record.With(part, null, map);

@@ -31,5 +31,13 @@ internal static class RecordParts
         value as IReadOnlyDictionary<object, object?>
         ?? throw new DataException($"Only Map objects supported in absence of schema for [{purpose}], found: {NameOf(value)}");
 
+    /// <summary>Adds a field to a schemaless value.</summary>
+    /// <exception cref="DataException">The field already has another value.</exception>
+    public static void Insert(IDictionary<object, object?> map, string name, object? value) =>
+        map[name] =
+            !map.TryGetValue(name, out var old) || old is null || ConnectValues.AreEqual(old, value)
+                ? value
+                : throw new DataException($"The record already has a field '{name}'. Choose another name, or remove that field with ReplaceField first.");
+
     private static string NameOf(object? value) => value is null ? "null" : ConnectValues.JavaName(value).Replace("class ", "", StringComparison.Ordinal);
 }

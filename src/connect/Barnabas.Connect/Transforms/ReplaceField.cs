@@ -2,6 +2,7 @@ using System.Globalization;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Records;
 
@@ -56,7 +57,7 @@ public sealed class ReplaceField(RecordPart part) : ITransformation
             var map = new Dictionary<object, object?>();
             foreach (var (key, field) in RecordParts.RequireMap(value, "field replacement"))
                 if (Keeps((string)key))
-                    map[Renamed((string)key)] = field;
+                    JsonMembers.Add(map, Renamed((string)key), field);
             return record.With(part, null, map);
         }
 

@@ -22,12 +22,6 @@ internal static partial class FileLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The line of {File} that ends at byte {Position} is not valid UTF-8. Invalid bytes in this and later lines are decoded as Windows-1252."
-    )]
-    public static partial void NotUtf8(ILogger logger, string file, long position);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
         Message = "{File} ended with an unterminated line at byte {Position}, possibly because the disk was full. Appended a line feed. "
             + "If that line is an incomplete record of this sink, the whole record is written again."
     )]

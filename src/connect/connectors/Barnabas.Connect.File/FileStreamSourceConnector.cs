@@ -12,6 +12,7 @@ public sealed class FileStreamSourceConnector : SourceConnector
     internal const string FileKey = "file";
     internal const string TopicKey = "topic";
     internal const string BatchKey = "batch.size";
+    internal const string EncodingKey = "file.encoding";
     internal const string FilenameField = "filename";
     internal const string PositionField = "position";
 
@@ -38,6 +39,14 @@ public sealed class FileStreamSourceConnector : SourceConnector
                 Default = "2000",
                 Importance = ConfigImportance.Low,
                 Documentation = "The maximum number of lines per poll.",
+            }
+        )
+        .Define(
+            new(EncodingKey, ConfigType.String)
+            {
+                Default = "UTF-8",
+                Validator = new EncodingValidator(),
+                Documentation = "The character set of a file without a byte order mark, such as CP949 or windows-1252.",
             }
         );
 
@@ -91,5 +100,12 @@ public sealed class FileStreamSourceConnector : SourceConnector
         }
 
         return true;
+    }
+
+    private sealed class EncodingValidator : ConfigValidator
+    {
+        public override void EnsureValid(string name, object? value) => LineText.Parse(name, (string?)value ?? "");
+
+        public override string Describe() => "a character set";
     }
 }

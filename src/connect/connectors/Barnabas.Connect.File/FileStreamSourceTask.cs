@@ -1,10 +1,10 @@
 using System.IO.Pipes;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.File.Following;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.File;
 
@@ -16,16 +16,15 @@ public sealed class FileStreamSourceTask : SourceTask
 
     private readonly LineSplitter _lines = new();
     private TimeProvider _time = TimeProvider.System;
-    private ILogger? _logger;
     private string? _file;
     private string _topic = "";
     private int _batch;
     private FileFollower? _follower;
     private FileSourceOffset? _place;
+    private LineText _configured = LineText.Standard;
     private LineText? _text;
     private long _position;
     private bool _isQuiet;
-    private bool _isInvalidUtf8Logged;
     private Dictionary<string, object?> _partition = [];
 
     // Standard input or a pipe. It cannot be re-read, so it has no offset.
@@ -38,10 +37,10 @@ public sealed class FileStreamSourceTask : SourceTask
     {
         var values = FileStreamSourceConnector.Definition.Parse(configs);
         _time = context.Time;
-        _logger = context.Logger;
         _file = values.FindString(FileStreamSourceConnector.FileKey);
         _topic = values.GetString(FileStreamSourceConnector.TopicKey);
         _batch = values.GetInt(FileStreamSourceConnector.BatchKey);
+        _configured = LineText.Parse(FileStreamSourceConnector.EncodingKey, values.GetString(FileStreamSourceConnector.EncodingKey));
         if (_file is null || (FileStat.Of(_file) is { IsRegular: false } && !Directory.Exists(_file)))
         {
             _pipe =
@@ -52,7 +51,7 @@ public sealed class FileStreamSourceTask : SourceTask
             return;
         }
 
-        _follower = new FileFollower(_file, _time, _logger);
+        _follower = new FileFollower(_file, _time, context.Logger);
         _partition = new() { [FileStreamSourceConnector.FilenameField] = _file };
         _place = FileSourceOffset.Of((await context.Offsets.ReadAsync([_partition], cancellationToken))[0]);
     }
@@ -105,7 +104,7 @@ public sealed class FileStreamSourceTask : SourceTask
 
         if (bytes.Length > 0)
         {
-            _lines.Add(bytes, _text ??= LineText.Of(_follower.Current.Head));
+            _lines.Add(bytes, _text ??= _configured.For(_follower.Current.Head));
             return true;
         }
 
@@ -124,7 +123,7 @@ public sealed class FileStreamSourceTask : SourceTask
             return false;
         var read = _pipe is PipeStream ? await _pipe.ReadAsync(_pipeBuffer, cancellationToken) : await ReadDeviceAsync(cancellationToken);
         if (read > 0)
-            _lines.Add(_pipeBuffer.AsSpan(0, read), _text ??= LineText.Of(_pipeBuffer.AsSpan(0, read)));
+            _lines.Add(_pipeBuffer.AsSpan(0, read), _text ??= _configured.For(_pipeBuffer.AsSpan(0, read)));
         else
             AddRest(records, null);
         return read > 0;
@@ -189,18 +188,12 @@ public sealed class FileStreamSourceTask : SourceTask
 
     private void Add(List<SourceRecord> records, ReadOnlySpan<byte> line, int endLength, int bytes, FileFingerprint? mark)
     {
-        var text = _text ?? LineText.Standard;
+        var text = _text ?? _configured;
         var content = line[..^endLength];
         if (_position == 0 && content.Length >= text.MarkLength)
             content = content[text.MarkLength..];
         _position += bytes;
-        var value = text.Decode(content, out var isClean);
-        if (!isClean && !_isInvalidUtf8Logged)
-        {
-            _isInvalidUtf8Logged = true;
-            FileLogMessages.NotUtf8(_logger!, Name, _position);
-        }
-
+        var (value, defect) = Decode(text, content);
         var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
         if (mark is not null)
             _place = FileSourceOffset.After(line, _position, mark, now);
@@ -208,13 +201,26 @@ public sealed class FileStreamSourceTask : SourceTask
             new SourceRecord
             {
                 Topic = _topic,
-                ValueSchema = Schema.String,
+                ValueSchema = defect is null ? Schema.String : Schema.Bytes,
                 Value = value,
+                Defect = defect,
                 Timestamp = now,
                 SourcePartition = mark is null ? null : _partition,
                 SourceOffset = mark is null ? null : _place,
             }
         );
+    }
+
+    private (object Value, string? Defect) Decode(LineText text, ReadOnlySpan<byte> line)
+    {
+        try
+        {
+            return (StrictText.Decode(text.Encoding, line, "It", $"Set {FileStreamSourceConnector.EncodingKey} to the file's character set."), null);
+        }
+        catch (DataException error)
+        {
+            return (line.ToArray(), $"The line of {Name} that ends at byte {_position} cannot be decoded. {error.Message}");
+        }
     }
 
     private ConnectException TooLong() => new($"The line of {Name} that begins at byte {_position} is longer than the maximum of {MaxLineBytes} bytes.");

@@ -1,17 +1,23 @@
 using System.Text;
+using Barnabas.Configuration;
 using Barnabas.Connect.Converters;
 
 namespace Barnabas.Connect.File;
 
-/// <summary>Decodes a file according to its byte order mark, or with <see cref="LenientUtf8"/> if it has none. Immutable.</summary>
+/// <summary>The encoding of a file's lines. Immutable.</summary>
 internal sealed class LineText
 {
-    private readonly Encoding _encoding;
+    private const int LittleEndianCodePage = 1200;
+    private const int BigEndianCodePage = 1201;
 
-    private LineText(Encoding encoding, int width, int markLength) => (_encoding, Width, MarkLength) = (encoding, width, markLength);
+    private LineText(Encoding encoding, int markLength) =>
+        (Encoding, Width, MarkLength) = (encoding, encoding.CodePage is LittleEndianCodePage or BigEndianCodePage ? 2 : 1, markLength);
 
     /// <summary>UTF-8 without a BOM.</summary>
-    public static LineText Standard { get; } = new(Encoding.UTF8, 1, 0);
+    public static LineText Standard { get; } = new(StrictText.Utf8, 0);
+
+    /// <summary>Throws for invalid bytes.</summary>
+    public Encoding Encoding { get; }
 
     /// <summary>The size of a line feed in bytes.</summary>
     public int Width { get; }
@@ -19,24 +25,21 @@ internal sealed class LineText
     /// <summary>The size of the BOM, which is not part of the first line.</summary>
     public int MarkLength { get; }
 
-    public bool IsBigEndian => _encoding == Encoding.BigEndianUnicode;
+    public bool IsBigEndian => Encoding.CodePage == BigEndianCodePage;
 
-    /// <summary>Detects the encoding from a file's first bytes.</summary>
-    public static LineText Of(ReadOnlySpan<byte> head) =>
+    /// <exception cref="ConfigException">The encoding is unknown, or its lines cannot be split.</exception>
+    public static LineText Parse(string key, string name) =>
+        new LineText(StrictText.Parse(key, name), 0) is var text && (text.Width == 2 || text.Encoding.GetBytes("\r\n") is [(byte)'\r', (byte)'\n'])
+            ? text
+            : throw new ConfigException(key, name, "must be UTF-16, or have the line terminators of ASCII");
+
+    /// <summary>Returns the encoding that a file's byte order mark declares, or this one if its first bytes are not a mark.</summary>
+    public LineText For(ReadOnlySpan<byte> head) =>
         head switch
         {
-            [0xEF, 0xBB, 0xBF, ..] => new(Encoding.UTF8, 1, 3),
-            [0xFF, 0xFE, ..] => new(Encoding.Unicode, 2, 2),
-            [0xFE, 0xFF, ..] => new(Encoding.BigEndianUnicode, 2, 2),
-            _ => Standard,
+            [0xEF, 0xBB, 0xBF, ..] => new(StrictText.Utf8, 3),
+            [0xFF, 0xFE, ..] => new(new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true), 2),
+            [0xFE, 0xFF, ..] => new(new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true), 2),
+            _ => this,
         };
-
-    /// <summary>Decodes a line and reports whether all its bytes were valid.</summary>
-    public string Decode(ReadOnlySpan<byte> line, out bool isClean)
-    {
-        if (Width == 1)
-            return LenientUtf8.Decode(line, out isClean);
-        isClean = true;
-        return _encoding.GetString(line);
-    }
 }

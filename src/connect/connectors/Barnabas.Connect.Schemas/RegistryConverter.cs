@@ -27,7 +27,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     private const int MaxUnionFields = 1000;
 
     private readonly Dictionary<string, Schema?> _unions = [];
-    private readonly Dictionary<(string Topic, Schema? Schema), (SchemaId Id, PayloadWriter Write, Schema? Adapted, long CreatedAt)> _writers = [];
+    private readonly Dictionary<(string Topic, Schema? Schema, bool MarksOptional), Writer> _writers = [];
     private readonly Dictionary<(string Topic, SchemaId Id), PayloadReader> _readers = [];
     private readonly ArrayBufferWriter<byte> _payload = new();
     private SchemaSelector _selector = null!;
@@ -39,8 +39,6 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
 
     public virtual string? SourceWarning => null;
 
-    public Action<string> Warn { get; set; } = _ => { };
-
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     protected ConfigValues Settings { get; private set; } = null!;
@@ -48,6 +46,8 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     protected bool ReplacesNullWithDefault => !Settings.GetBoolean("ignore.default.for.nullables");
 
     protected bool IgnoresUndeclared => Settings.GetBoolean(LossChecks.IgnoreUndeclaredKey);
+
+    protected bool IsKey => _selector.IsKey;
 
     private string PartName => _selector.IsKey ? "key" : "value";
 
@@ -87,12 +87,13 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             var isUnion = false;
             if (_union is not null && schema is { HasInferredTypes: true } && await WidenAsync(topic, schema, value, cancellationToken) is { } union)
                 (schema, value, isUnion) = (union, _union.Project(union, schema, value)!, true);
-            var isCached = _writers.TryGetValue((topic, schema), out var writer) && !(_latestTtl is { } ttl && Time.GetElapsedTime(writer.CreatedAt) >= ttl);
+            var variant = (topic, schema, MarksOptional(value));
+            var isCached = _writers.TryGetValue(variant, out var writer) && !(_latestTtl is { } ttl && Time.GetElapsedTime(writer.CreatedAt) >= ttl);
             if (!isCached || TryProject(value, writer.Adapted) is not { } projected)
             {
                 var (target, adapted) = await SelectAsync(topic, schema, value, cancellationToken);
-                writer = (target.Id, CreateWriter(adapted, target.Schema), ReferenceEquals(schema, adapted) ? null : adapted, Time.GetTimestamp());
-                Cache(_writers, (topic, schema), writer);
+                writer = new(target.Id, CreateWriter(adapted, target.Schema), ReferenceEquals(schema, adapted) ? null : adapted, Time.GetTimestamp());
+                Cache(_writers, variant, writer);
                 projected = Project(value, writer.Adapted);
             }
 
@@ -134,7 +135,10 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     public void Dispose() => _selector?.Codec.Client.Dispose();
 
     /// <summary>Translates a Connect schema, which is null for schemaless data, to the text of a schema without references.</summary>
-    protected abstract string DeriveSchema(Schema? schema, ColumnDetails details);
+    protected abstract string DeriveSchema(Schema? schema, Derivation derivation);
+
+    /// <summary>Returns <see cref="Derivation.MarksOptional"/> for a value.</summary>
+    protected virtual bool MarksOptional(object value) => false;
 
     /// <summary>Returns the record's Protobuf message in the derived schema, or null if it is the first one.</summary>
     protected virtual string? MessageNameOf(Schema? schema) => null;
@@ -190,7 +194,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             try
             {
                 var subject = _selector.SubjectOf(topic, () =>
-                    SchemaParser.Parse(type, DeriveSchema(_union!.Widen(null, schema, value) ?? schema, ColumnDetails.All), [], validate: true)
+                    SchemaParser.Parse(type, DeriveSchema(_union!.Widen(null, schema, value) ?? schema, new(ColumnDetails.All)), [], validate: true)
                 );
                 var versions = await new EquivalentSchemas(_selector.Codec.Client, subject, isKey: false).ListAsync(cancellationToken);
                 var earlier = versions.Where(version => version.Type == type).Select(ConnectSchemaOf).OfType<Schema>().ToList();
@@ -212,14 +216,22 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
         try
         {
             var selector = _selector with { MessageName = MessageNameOf(schema) };
-            var own = new Lazy<ParsedSchema>(() => Derive(ColumnDetails.All));
+            var derivation = new Derivation(ColumnDetails.All) { MarksOptional = MarksOptional(value) };
+            var own = new Lazy<ParsedSchema>(() => Derive(derivation));
             if (!selector.UsesOwnSchema)
                 return (await selector.SelectAsync(topic, own, [], cancellationToken), schema);
 
             var subject = selector.SubjectOf(topic, () => own.Value);
             var registered = new EquivalentSchemas(selector.Codec.Client, subject, selector.IsKey);
-            var definition = await registered.FindAsync(own.Value, ColumnDetails.Reduced.Select(Derive), cancellationToken);
-            definition ??= new((selector.IsKey ? Derive(ColumnDetails.ForKeys) : own.Value).CanonicalText, type);
+            if (type == SchemaType.Protobuf && !selector.IsKey)
+            {
+                derivation = derivation with { Versions = [.. await registered.ListAsync(cancellationToken)] };
+                own = new(Derive(derivation));
+            }
+
+            var alternatives = derivation.Alternatives(includesPlain: !selector.AutoRegisters && !selector.IsKey);
+            var definition = await registered.FindAsync(own.Value, alternatives.Select(Derive), cancellationToken);
+            definition ??= new((selector.IsKey ? Derive(derivation with { Details = ColumnDetails.ForKeys }) : own.Value).CanonicalText, type);
             try
             {
                 return (await selector.ResolveAsync(subject, definition, cancellationToken), schema);
@@ -245,7 +257,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             throw RegistryFailures.Translate(error, _selector.UsesOwnSchema);
         }
 
-        ParsedSchema Derive(ColumnDetails details) => SchemaParser.Parse(type, DeriveSchema(schema, details), [], validate: true);
+        ParsedSchema Derive(Derivation derivation) => SchemaParser.Parse(type, DeriveSchema(schema, derivation), [], validate: true);
     }
 
     private async Task<ResolvedSchema> FetchAsync(string topic, SchemaId id, CancellationToken cancellationToken)
@@ -294,4 +306,6 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             cache.Clear();
         cache[key] = value;
     }
+
+    private readonly record struct Writer(SchemaId Id, PayloadWriter Write, Schema? Adapted, long CreatedAt);
 }

@@ -37,7 +37,7 @@ internal sealed class TestCapture(TestDatabase database, params string[] setting
     public static JsonConverter CreateConverter(bool hasSchemas)
     {
         var converter = new JsonConverter();
-        converter.Configure(new Dictionary<string, string> { ["schemas.enable"] = $"{hasSchemas}" }, isKey: false);
+        converter.Configure(new Dictionary<string, string> { ["schemas.enable"] = $"{hasSchemas}", ["decimal.format"] = "BASE64" }, isKey: false);
         return converter;
     }
 

@@ -102,7 +102,7 @@ internal sealed class PayloadGenerator(Random random)
             ($"M{number}", nested.Value),
             (Pick("int32", "sint32", "sfixed32", "google.protobuf.Int32Value"), Pick("0", "-2147483648")),
             (Pick("uint32", "fixed32", "int64", "sint64"), Pick("0", "4294967295")),
-            (Pick("uint64", "fixed64", "google.protobuf.UInt64Value"), Pick("0", "'18446744073709551615'")),
+            (Pick("uint64", "fixed64", "google.protobuf.UInt64Value"), Pick("0", "'9223372036854775807'")),
             (Pick("float", "double"), Pick("0", "-0.0", "0.1", "'NaN'")),
             (Pick("string", "bytes"), Pick("''", "'abcd'")),
             ("E", Pick("'Z'", "'Y'", "9")),

@@ -88,7 +88,7 @@ public abstract class RoundTripTests(string converterName, SchemaType type, para
 
     public sealed class WithAvro() : RoundTripTests("AvroConverter", SchemaType.Avro);
 
-    public sealed class WithProtobufOptionals() : RoundTripTests("ProtobufConverter", SchemaType.Protobuf, "optional.for.nullables=true");
+    public sealed class WithProtobufOptionals() : RoundTripTests("ProtobufConverter", SchemaType.Protobuf);
 
     public sealed class WithProtobufWrappers() : RoundTripTests("ProtobufConverter", SchemaType.Protobuf, "wrapper.for.nullables=true", "flatten.unions=true");
 

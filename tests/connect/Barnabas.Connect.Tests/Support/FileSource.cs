@@ -23,6 +23,8 @@ internal sealed class FileSource : IOffsetReader, ILogger, IAsyncDisposable
     /// <summary>The logged warnings and the messages of retriable poll errors.</summary>
     public List<string> Warnings { get; } = [];
 
+    public string Encoding { get; init; } = "UTF-8";
+
     public List<SourceRecord> Records { get; } = [];
 
     public string PathOf(string name) => Path.Combine(Folder, name);
@@ -44,7 +46,7 @@ internal sealed class FileSource : IOffsetReader, ILogger, IAsyncDisposable
             Records.AddRange(records);
             if (records.Count > 0)
                 Offset = records[^1].SourceOffset?.ToDictionary();
-            lines.AddRange(records.Select(record => (string)record.Value!));
+            lines.AddRange(records.Select(record => record.Defect ?? (string)record.Value!));
         }
 
         return [.. lines];
@@ -101,6 +103,7 @@ internal sealed class FileSource : IOffsetReader, ILogger, IAsyncDisposable
                         ["file"] = Log,
                         ["topic"] = "t",
                         ["batch.size"] = "3",
+                        ["file.encoding"] = Encoding,
                     },
                     cancellationToken
                 );

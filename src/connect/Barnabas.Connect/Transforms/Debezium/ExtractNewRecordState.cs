@@ -136,10 +136,10 @@ internal sealed class ExtractNewRecordState : ITransformation
     {
         var extended = new OrderedDictionary<object, object?>(row);
         if (Rewrites)
-            extended["__deleted"] = isDeleted ? "true" : "false";
+            RecordParts.Insert(extended, "__deleted", isDeleted ? "true" : "false");
         foreach (var added in _fields)
             if (added.IsIn(envelope))
-                extended[added.Name] = added.ValueIn(envelope);
+                RecordParts.Insert(extended, added.Name, added.ValueIn(envelope));
         return extended;
     }
 

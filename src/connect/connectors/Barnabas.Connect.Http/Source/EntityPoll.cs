@@ -159,7 +159,11 @@ internal sealed class EntityPoll
         var taken =
             response.Body.Length == 0
                 ? []
-                : _values.Read(ResponseEncoding.ToUtf8(response.Body, response.Charset), records => selection = _increasing.Select(records, _offset), out next);
+                : _values.Read(
+                    ResponseEncoding.ToUtf8(response.Body, _config.Charset ?? response.Charset),
+                    records => selection = _increasing.Select(records, _offset),
+                    out next
+                );
         var following = _config.Mode == OffsetMode.CursorPagination ? PageAfter(requestUri, _config.Next is null ? response.Next : next) : null;
 
         // The response is valid, so the state may change.

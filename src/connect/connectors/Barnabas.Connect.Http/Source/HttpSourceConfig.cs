@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Http.Requests;
 
 namespace Barnabas.Connect.Http.Source;
@@ -14,6 +15,7 @@ internal sealed class HttpSourceConfig
     public const string OffsetPointerKey = "http.offset.json.pointer";
     public const string IdPointersKey = "http.id.json.pointers";
     public const string NextPointerKey = "http.next.page.json.pointer";
+    public const string EncodingKey = "http.response.encoding";
 
     public static readonly ConfigDef Definition = new ConfigDef()
         .DefineTable(typeof(HttpSourceConfig).Assembly, "source.txt")
@@ -41,9 +43,15 @@ internal sealed class HttpSourceConfig
         var contentType = Headers.FirstOrDefault(header => header.Name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)).Value;
         Body = new BodyTemplate(Values.GetString("http.request.body"), contentType ?? "application/json");
         Value = Values.GetString("http.response.value").ToUpperInvariant();
+        Charset = Values.FindString(EncodingKey);
+        if (Charset is not null)
+            StrictText.Parse(EncodingKey, Charset);
     }
 
     public ConfigValues Values { get; }
+
+    /// <summary>The character set of responses, or null for the one that each declares.</summary>
+    public string? Charset { get; }
 
     public UrlTemplate Url { get; }
 

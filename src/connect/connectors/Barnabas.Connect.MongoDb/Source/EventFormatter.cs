@@ -38,7 +38,7 @@ internal sealed class EventFormatter
     public string TopicOf(string database, string collection) => _topics.Map(database, collection);
 
     /// <summary>Returns the record of an event, or null if the event is not published.</summary>
-    /// <exception cref="DataException">The event does not fit the output schema, or the pipeline removed its namespace.</exception>
+    /// <exception cref="DataException">The event has invalid text, does not fit the output schema, or the pipeline removed its namespace.</exception>
     public SourceRecord? Format(BsonDocument change, IReadOnlyDictionary<string, object?> partition, IReadOnlyDictionary<string, object?> offset)
     {
         if (change.Field("operationType") is BsonString { Value: "invalidate" })
@@ -54,6 +54,8 @@ internal sealed class EventFormatter
             return change.ElementCount == 1 ? null : throw new DataException("The event has no ns.db to name its topic. The pipeline must keep the field ns");
         }
 
+        if (change.Contains(ServerDocumentSerializer.InvalidTextField))
+            throw new DataException("The event has text that is not valid UTF-8");
         var (keySchema, key) = _formatKey(KeyOf(change));
         var (valueSchema, content) = value is null ? default : _formatValue(value);
         return new SourceRecord

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using System.Text.Unicode;
 using MongoDB.Bson;
 using MongoDB.Bson.Serialization;
 using MongoDB.Bson.Serialization.Serializers;
@@ -12,6 +13,9 @@ namespace Barnabas.Connect.MongoDb.Source;
 /// </summary>
 internal sealed class ServerDocumentSerializer : SerializerBase<BsonDocument>
 {
+    /// <summary>The field that marks an event in which invalid UTF-8 was replaced.</summary>
+    public const string InvalidTextField = "$invalidUtf8";
+
     private const BsonType DbPointer = (BsonType)0x0C;
     private const BsonBinarySubType OldBinary = (BsonBinarySubType)2;
     private const int ObjectIdLength = 12;
@@ -24,12 +28,16 @@ internal sealed class ServerDocumentSerializer : SerializerBase<BsonDocument>
         using var raw = context.Reader.ReadRawBsonDocument();
         var bytes = new byte[raw.Length];
         raw.GetBytes(0, bytes, 0, bytes.Length);
-        return new Reader(bytes).ReadDocument();
+        var reader = new Reader(bytes);
+        var document = reader.ReadDocument();
+        return reader.HasInvalidText ? document.Add(InvalidTextField, true) : document;
     }
 
     private ref struct Reader(ReadOnlySpan<byte> bytes)
     {
         private ReadOnlySpan<byte> _rest = bytes;
+
+        public bool HasInvalidText { get; private set; }
 
         public BsonDocument ReadDocument()
         {
@@ -98,9 +106,15 @@ internal sealed class ServerDocumentSerializer : SerializerBase<BsonDocument>
 
         private BsonObjectId ReadObjectId() => new(new ObjectId(Take(ObjectIdLength).ToArray()));
 
-        private string ReadName() => Encoding.UTF8.GetString(Take(_rest.IndexOf((byte)0) + 1)[..^1]);
+        private string ReadName() => Decode(Take(_rest.IndexOf((byte)0) + 1)[..^1]);
 
-        private string ReadString() => Encoding.UTF8.GetString(Take(ReadInt32())[..^1]);
+        private string ReadString() => Decode(Take(ReadInt32())[..^1]);
+
+        private string Decode(ReadOnlySpan<byte> text)
+        {
+            HasInvalidText |= !Utf8.IsValid(text);
+            return Encoding.UTF8.GetString(text);
+        }
 
         private int ReadInt32() => BinaryPrimitives.ReadInt32LittleEndian(Take(sizeof(int)));
 

@@ -18,7 +18,8 @@ internal sealed class MessageWriter(string topicTemplate, bool isRetained, MqttO
     /// <exception cref="DataException">The message violates a limit of MQTT or of the server.</exception>
     public MqttApplicationMessage Write(SinkRecord record, MqttClientConnectResult server)
     {
-        var topic = topicTemplate.Replace("${topic}", record.Topic, StringComparison.Ordinal).Replace("${key}", TextOf(record.Key), StringComparison.Ordinal);
+        var key = topicTemplate.Contains("${key}", StringComparison.Ordinal) ? TextOf(record.Key) : "";
+        var topic = topicTemplate.Replace("${topic}", record.Topic, StringComparison.Ordinal).Replace("${key}", key, StringComparison.Ordinal);
         if (MqttText.TopicFaultOf(topic) is { } fault)
             throw new DataException($"its MQTT topic {fault}");
         var payload = PayloadOf(record);
@@ -46,7 +47,9 @@ internal sealed class MessageWriter(string topicTemplate, bool isRetained, MqttO
         {
             if (header.Value is null || header.Key.StartsWith("mqtt.", StringComparison.Ordinal))
                 continue;
-            var value = TextOf(header.Value);
+            var value = header.Value is byte[] bytes
+                ? StrictText.Decode(StrictText.Utf8, bytes, $"its header {header.Key}", "Use the DropHeaders transform to remove it")
+                : HeaderText.Of(header.Value);
             if ((MqttText.FaultOf(header.Key) ?? MqttText.FaultOf(value)) is { } fault)
                 throw new DataException($"its header {header.Key} {fault}; use the DropHeaders transform to remove it");
             properties.Add(new MqttUserProperty(header.Key, Encoding.UTF8.GetBytes(value)));
@@ -64,11 +67,11 @@ internal sealed class MessageWriter(string topicTemplate, bool isRetained, MqttO
             _ => _json.FromConnectData(record.Topic, record.Headers, record.ValueSchema, record.Value)!,
         };
 
-    private static string TextOf(object? value) =>
-        value switch
+    private static string TextOf(object? key) =>
+        key switch
         {
             null => "",
-            byte[] bytes => Encoding.UTF8.GetString(bytes),
-            _ => ValueText.Of(value),
+            byte[] bytes => StrictText.Decode(StrictText.Utf8, bytes, "its key", "An MQTT topic must be text"),
+            _ => ValueText.Of(key),
         };
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
@@ -157,6 +158,10 @@ public sealed class MqttSourceTask : SourceTask
         if (content.MessageExpiryInterval > 0)
             yield return new ConnectHeader("mqtt.message.expiry.interval", Schema.Int64, (long)content.MessageExpiryInterval);
         foreach (var property in content.UserProperties ?? [])
-            yield return new ConnectHeader(property.Name, Schema.String, Encoding.UTF8.GetString(property.ValueBuffer.Span));
+        {
+            yield return Utf8.IsValid(property.ValueBuffer.Span)
+                ? new ConnectHeader(property.Name, Schema.String, Encoding.UTF8.GetString(property.ValueBuffer.Span))
+                : new ConnectHeader(property.Name, Schema.Bytes, property.ValueBuffer.ToArray());
+        }
     }
 }

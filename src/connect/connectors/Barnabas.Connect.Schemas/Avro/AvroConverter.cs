@@ -34,8 +34,8 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
             ScrubsNames = Settings.GetBoolean("scrub.invalid.names"),
         };
 
-    protected override string DeriveSchema(Schema? schema, ColumnDetails details) =>
-        schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, CreateDialect(details));
+    protected override string DeriveSchema(Schema? schema, Derivation derivation) =>
+        schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, CreateDialect(derivation.Details));
 
     protected override Schema? ConnectSchemaOf(ParsedSchema schema) =>
         ((AvroSchema)schema).Root is var root && !SchemalessAvro.Matches(root) ? AvroToConnectSchema.Translate(root, null, Dialect) : null;

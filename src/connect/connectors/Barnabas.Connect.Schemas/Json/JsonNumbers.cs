@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.SchemaRegistry.Formats;
 
@@ -11,9 +12,6 @@ namespace Barnabas.Connect.Schemas.Json;
 internal static class JsonNumbers
 {
     public const string AllowRoundingKey = "allow.number.rounding";
-
-    private const int ExactDoubleDigits = 15;
-    private const int MaxDoubleDigits = 17;
 
     /// <summary>Returns null if the value is not a 64-bit integer. JSON Schema counts 1.0 as an integer.</summary>
     public static long? AsInteger(JsonElement json) =>
@@ -48,18 +46,6 @@ internal static class JsonNumbers
     {
         var text = JsonMarshal.GetRawUtf8Value(json);
         var value = T.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
-        if (!T.IsFinite(value))
-            return null;
-        var isNormalDouble = value is double && T.IsNormal(value);
-        if (allowsRounding || (isNormalDouble && text.Length <= ExactDoubleDigits))
-            return value;
-        if (!ExactNumber.TryParse(json.GetRawText(), out var number))
-            return null;
-        // JSON libraries disagree on the last digit when they print the same double.
-        if (isNormalDouble && number.Digits <= MaxDoubleDigits && (!number.IsInteger || text.ContainsAny("eE"u8)))
-            return value;
-        return PrintsAs("R") || PrintsAs($"G{number.Digits}") ? value : null;
-
-        bool PrintsAs(string format) => ExactNumber.TryParse(value.ToString(format, CultureInfo.InvariantCulture), out var printed) && printed == number;
+        return (allowsRounding ? T.IsFinite(value) : JsonNumber.IsExact(value, text)) ? value : null;
     }
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Barnabas.Connect.Config;
-using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Schemas;
 using Barnabas.Schemas.Json;
@@ -22,7 +21,7 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
                 false,
                 "Whether to round a number that has too many digits, instead of rejecting the record. Barnabas-specific."
             )
-            .Define(JsonConverter.Definition.Find("decimal.format")!)
+            .Choice("decimal.format", ["BASE64", "NUMERIC"], "Whether decimals are written as Base64 or as JSON numbers. Deserialization accepts both.")
             .Unsupported("flatten.singleton.unions", "false")
             .Unsupported("generalized.sum.type.support", "false");
 
@@ -43,7 +42,8 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             : "JsonSchemaConverter registers open objects, to which no field can be added under BACKWARD compatibility. "
                 + "Set object.additional.properties=false before the first record, or true to accept that.";
 
-    protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToJsonSchema(Options, details).Translate(schema).ToJsonString();
+    protected override string DeriveSchema(Schema? schema, Derivation derivation) =>
+        new ConnectToJsonSchema(Options, derivation.Details).Translate(schema).ToJsonString();
 
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {

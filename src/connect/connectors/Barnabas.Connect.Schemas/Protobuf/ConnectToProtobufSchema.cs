@@ -5,7 +5,7 @@ using Barnabas.Schemas.Protobuf;
 namespace Barnabas.Connect.Schemas.Protobuf;
 
 /// <summary>Translates one Connect schema to a proto3 file. Each type is declared in the message that uses it.</summary>
-internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDetails details)
+internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, Derivation derivation)
 {
     private static readonly string[] s_keywords =
     [
@@ -42,7 +42,9 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDet
     private string AddMessage(ProtoScope parent, string name, IReadOnlyList<Field> fields, int depth)
     {
         var members = fields.SelectMany(field => ProtobufMapping.IsUnion(field.Schema) ? field.Schema.Fields : [field]).ToList();
-        var scope = new MessageScope(new(parent, name), depth, [.. fields.Concat(members).Select(field => ToIdentifier(field.Name))], AssignNumbers(members));
+        var message = new ProtoMessage(parent, name) { FullName = $"{parent.FullName}.{name}".TrimStart('.') };
+        var versions = derivation.Versions.OfType<ProtobufSchema>().Select(version => version.FindMessage(message.FullName)).OfType<ProtoMessage>();
+        var scope = new MessageScope(message, depth, [.. fields.Concat(members).Select(field => ToIdentifier(field.Name))], new(members, [.. versions]));
         parent.Messages.Add(scope.Message);
         foreach (var field in fields)
         {
@@ -60,17 +62,6 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDet
         return name;
     }
 
-    // A field that was read from Protobuf keeps its number, unless a transformation such as Flatten has made it a duplicate.
-    private static Queue<int> AssignNumbers(List<Field> fields)
-    {
-        var used = new HashSet<int>();
-        var tags = fields.ConvertAll(field =>
-            ParseNumber(field.Schema.Parameters.GetValueOrDefault(ProtobufMapping.TagParameter)) is { } tag && used.Add(tag) ? tag : 0
-        );
-        var last = used.DefaultIfEmpty().Max();
-        return new(tags.Select(tag => tag == 0 ? ++last : tag));
-    }
-
     private ProtoField AddField(MessageScope scope, Field source, ProtoOneof? oneof)
     {
         _budget.AddType(scope.Depth);
@@ -83,10 +74,11 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDet
         {
             SchemaType.Array or SchemaType.Map => "repeated",
             // An enum has no wrapper type.
-            _ => isNullable && (mapping.UsesWrappers ? IsEnum(schema) : mapping.UsesOptional) ? "optional" : null,
+            _ => isNullable && (mapping.UsesWrappers ? IsEnum(schema) : derivation.MarksOptional) ? "optional" : null,
         };
         var type = new TypeReference(TypeOf(scope, schema, isNullable));
-        var field = new ProtoField(scope.Message, ToIdentifier(source.Name), scope.Numbers.Dequeue(), type) { Label = label, Oneof = oneof };
+        var name = ToIdentifier(source.Name);
+        var field = new ProtoField(scope.Message, name, scope.Numbers.Next(name, type.Name), type) { Label = label, Oneof = oneof };
         if (ParametersOf(schema).ToList() is { Count: > 0 } parameters)
             field.Options.Add(new([$"({Import("confluent.field_meta")})"], new OptionValue.Aggregate([new(["params"], new OptionValue.Sequence(parameters))])));
         scope.Message.Fields.Add(field);
@@ -138,7 +130,7 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDet
             yield return Parameter("connect.type", schema.Type == SchemaType.Int8 ? "int8" : "int16");
         if (schema.Name != LogicalTypes.Decimal)
             yield break;
-        if (details.PrecisionOf(schema) is { } precision)
+        if (derivation.Details.PrecisionOf(schema) is { } precision)
             yield return Parameter("precision", precision);
         yield return Parameter("scale", $"{LogicalTypes.ScaleOf(schema)}");
 
@@ -171,7 +163,7 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDet
             ? identifier
             : throw new DataException($"'{name}' is not a valid Protobuf name. Set scrub.invalid.names=true to replace its invalid characters.");
 
-    private sealed record MessageScope(ProtoMessage Message, int Depth, HashSet<string> Names, Queue<int> Numbers)
+    private sealed record MessageScope(ProtoMessage Message, int Depth, HashSet<string> Names, FieldNumbers Numbers)
     {
         public Dictionary<string, (string Name, Schema Schema)> Types { get; } = [];
 

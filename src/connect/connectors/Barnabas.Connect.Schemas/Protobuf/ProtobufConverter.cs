@@ -11,12 +11,14 @@ namespace Barnabas.Connect.Schemas.Protobuf;
 /// <summary>Converts to and from Protobuf, with the schemas in a schema registry.</summary>
 internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.SchemaType.Protobuf, Definition)
 {
-    private readonly HashSet<string> _warnings = [];
-
     public static ConfigDef Definition { get; } =
         ConverterKeys
             .Common()
-            .Flag("optional.for.nullables", false, "Whether optional fields get the label optional, which preserves nulls.")
+            .Flag(
+                "optional.for.nullables",
+                true,
+                "Whether optional fields get the label optional, which preserves nulls. If unset, a key gets it only if it has a null."
+            )
             .Flag(
                 "wrapper.for.nullables",
                 false,
@@ -28,13 +30,13 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
             .Flag("generate.index.for.unions", true, "Whether the field for a oneof has the oneof's index as a suffix.")
             .Flag("flatten.unions", false, "Whether the members of a oneof are read as fields of the enclosing struct.")
             .Flag("scrub.invalid.names", false, "Whether to replace the characters that Protobuf does not allow in names.")
-            .Flag("uint64.as.decimal", false, "Whether uint64 and fixed64 are read as decimals. As an int64, a value of 2^63 or more is negative.")
+            .Flag("uint64.as.decimal", false, "Whether uint64 and fixed64 are read as decimals. Otherwise a value of 2^63 or more is rejected.")
             .Define(
                 new("time.unit", ConfigType.String)
                 {
                     Default = "millis",
                     Validator = ConfigValidators.OneOf("millis", "micros", "nanos"),
-                    Documentation = "The unit in which Timestamp and TimeOfDay are read. Finer digits are truncated.",
+                    Documentation = "The unit in which Timestamp and TimeOfDay are read. Finer digits are truncated in values, and rejected in keys.",
                 }
             )
             .Unsupported("connect.meta.data", "true")
@@ -43,14 +45,13 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
             .Unsupported("optional.for.proto2", "true")
             .Unsupported("skip.known.types", "true");
 
-    private ProtobufMapping Mapping => new(Settings);
+    private ProtobufMapping Mapping => field ??= new(Settings, IsKey);
 
-    public override string? SourceWarning =>
-        Settings.IsGiven("optional.for.nullables") || Settings.IsGiven("wrapper.for.nullables")
-            ? null
-            : "ProtobufConverter writes a null as zero, false or an empty string. Set optional.for.nullables=true to keep nulls, or false to accept that.";
+    protected override string DeriveSchema(Schema? schema, Derivation derivation) =>
+        new ConnectToProtobufSchema(Mapping, derivation).Translate(Require(schema));
 
-    protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToProtobufSchema(Mapping, details).Translate(Require(schema));
+    // The label changes a key's schema ID and the encoding of its zeros, and thus its partition. Only a key that would merge with another one gets it.
+    protected override bool MarksOptional(object value) => IsKey && !Mapping.HasNullSetting ? HasNullScalar(null, value) : Mapping.UsesOptional;
 
     protected override string? MessageNameOf(Schema? schema) => ProtobufMapping.WrapperOf(Require(schema));
 
@@ -72,7 +73,7 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         var protobuf = (ProtobufSchema)schema;
         // Each record selects one of the schema's messages. A failed translation is cached too, so that it is charged to the shared budget only once.
         var readers = new Dictionary<ProtoMessage, Lazy<ValueReader>>();
-        var factory = new ProtobufValueReaders(protobuf, Mapping, WarnOnce);
+        var factory = new ProtobufValueReaders(protobuf, Mapping);
         Action<ProtoMessage, int>? onUndeclared = IgnoresUndeclared ? null : (type, number) => throw LossChecks.Undeclared($"{type.Name}.{number}");
         return payload =>
         {
@@ -84,11 +85,29 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         };
     }
 
-    private void WarnOnce(string warning)
+    private bool HasNullScalar(Schema? schema, object? value)
     {
-        if (_warnings.Add(warning))
-            Warn(warning);
+        switch (value)
+        {
+            case null:
+                return schema is not null && ProtobufMapping.ScalarOf(schema) is not null;
+            case Struct row:
+                var (fields, isUnion) = (row.Schema.Fields, ProtobufMapping.IsUnion(row.Schema));
+                for (var i = 0; i < fields.Count; i++)
+                {
+                    // The members of a oneof can be absent without a label.
+                    if (HasNullScalar(isUnion ? null : fields[i].Schema, row.Get(fields[i], ReplacesNullWithDefault)))
+                        return true;
+                }
+
+                return false;
+            default:
+                var elements = (value as IReadOnlyDictionary<object, object?>)?.Values ?? value as IReadOnlyList<object?>;
+                return elements is not null && HasNullElement(schema?.ValueSchema, elements);
+        }
     }
+
+    private bool HasNullElement(Schema? schema, IEnumerable<object?> elements) => elements.Any(element => HasNullScalar(schema, element));
 
     private static ProtoMessage SelectMessage(Schema source, ProtobufSchema target)
     {

@@ -26,13 +26,13 @@ internal static class ProtobufLogicalTypes
         };
 
     /// <summary>Returns null if the field does not have a logical type.</summary>
-    public static ValueReader? CreateReader(ProtoField field, string unit, Action<string> warn) =>
+    public static ValueReader? CreateReader(ProtoField field, ProtobufMapping mapping) =>
         field.Message?.WellKnownName switch
         {
             Decimal => CreateDecimalReader(field),
             Date => new(LogicalTypes.DateBuilder(), (value, _) => ReadDate((DynamicMessage)value)),
-            TimeOfDay => CreateTimeReader(isTimestamp: false, unit, warn),
-            WellKnownTypes.Timestamp => CreateTimeReader(isTimestamp: true, unit, warn),
+            TimeOfDay => CreateTimeReader(isTimestamp: false, mapping.TimeUnit, mapping.IsKey),
+            WellKnownTypes.Timestamp => CreateTimeReader(isTimestamp: true, mapping.TimeUnit, mapping.IsKey),
             _ => null,
         };
 
@@ -102,7 +102,7 @@ internal static class ProtobufLogicalTypes
             ? new(year, month, day, 0, 0, 0, DateTimeKind.Utc)
             : throw new DataException($"{date[1]}-{date[2]}-{date[3]} is not a complete, valid date.");
 
-    private static ValueReader CreateTimeReader(bool isTimestamp, string unit, Action<string> warn)
+    private static ValueReader CreateTimeReader(bool isTimestamp, string unit, bool isKey)
     {
         var (nanosPerUnit, builder) = (unit, isTimestamp) switch
         {
@@ -118,8 +118,8 @@ internal static class ProtobufLogicalTypes
         object Read(object value, RecordBudget budget)
         {
             var (seconds, nanos) = isTimestamp ? ReadTimestamp((DynamicMessage)value) : ReadTime((DynamicMessage)value);
-            if (nanos % nanosPerUnit != 0)
-                warn("ProtobufConverter truncates times that are finer than its time.unit. Set time.unit to micros or nanos to keep more digits.");
+            if (isKey && nanos % nanosPerUnit != 0)
+                throw new DataException("The time is finer than time.unit, so distinct keys would merge. Set key.converter.time.unit to micros or nanos.");
             var count = ((Int128)seconds * (NanosPerSecond / nanosPerUnit)) + (nanos / nanosPerUnit);
             if (nanosPerUnit == NanosPerMillisecond)
                 return isTimestamp ? DateTime.UnixEpoch.AddTicks((long)count * TimeSpan.TicksPerMillisecond) : LogicalTypes.FromMillisecondsOfDay((int)count);

@@ -7,14 +7,19 @@ using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 namespace Barnabas.Connect.Schemas.Protobuf;
 
 /// <summary>The settings and the naming conventions that both directions of the mapping use.</summary>
-internal sealed class ProtobufMapping(ConfigValues settings)
+internal sealed class ProtobufMapping(ConfigValues settings, bool isKey)
 {
     public const string TagParameter = "io.confluent.connect.protobuf.Tag";
     public const string TypeParameter = "io.confluent.connect.protobuf.Type";
     public const string EnumParameter = "io.confluent.connect.protobuf.Enum";
     public const string UnionPrefix = "io.confluent.connect.protobuf.Union.";
 
+    public bool IsKey => isKey;
+
     public bool UsesOptional => settings.GetBoolean("optional.for.nullables");
+
+    /// <summary>Whether the user has chosen how nulls are written. Confluent's settings then apply, with which a null array or map becomes empty.</summary>
+    public bool HasNullSetting => settings.IsGiven("optional.for.nullables") || UsesWrappers;
 
     public bool UsesWrappers => settings.GetBoolean("wrapper.for.nullables");
 
@@ -44,7 +49,7 @@ internal sealed class ProtobufMapping(ConfigValues settings)
             && entry.Name.EndsWith("Entry", StringComparison.Ordinal)
         );
 
-    /// <summary>Returns the Connect type of a scalar. Connect has no unsigned types, so a uint64 keeps its bits in an int64.</summary>
+    /// <summary>Returns the Connect type of a scalar. Connect has no unsigned types, so a uint64 becomes an int64.</summary>
     public static SchemaType ToConnectType(FieldKind kind) =>
         kind switch
         {

@@ -14,7 +14,7 @@ internal sealed record ValueReader(SchemaBuilder Builder, Func<object, RecordBud
 }
 
 /// <summary>Translates the messages of one Protobuf schema to Connect schemas and readers. Not thread-safe.</summary>
-internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMapping mapping, Action<string> warn)
+internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMapping mapping)
 {
     private const int UnsignedDigits = 20;
 
@@ -129,7 +129,7 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
         // A Connect schema cannot be recursive.
         if (_enclosing.Contains(type) || type.WellKnownName is WellKnownTypes.Struct or WellKnownTypes.Value or WellKnownTypes.ListValue)
             return new(SchemaBuilder.OfType(SchemaType.String), ReadAsJson);
-        return ProtobufLogicalTypes.CreateReader(field, mapping.TimeUnit, warn) ?? ForMessage(type);
+        return ProtobufLogicalTypes.CreateReader(field, mapping) ?? ForMessage(type);
     }
 
     private string ReadAsJson(object message, RecordBudget budget)
@@ -182,10 +182,6 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
         };
     }
 
-    private long ToSigned(ulong value)
-    {
-        if (value > long.MaxValue)
-            warn("ProtobufConverter reads a uint64 of 2^63 or more as a negative number. Set uint64.as.decimal=true to keep its value.");
-        return (long)value;
-    }
+    private static long ToSigned(ulong value) =>
+        value <= long.MaxValue ? (long)value : throw new DataException("The uint64 exceeds the range of int64. Set the converter's uint64.as.decimal=true.");
 }

@@ -8,6 +8,9 @@ namespace Barnabas.Connect.Schemas.Protobuf;
 /// <summary>Converts Connect values to a Protobuf message. Fields are matched by name.</summary>
 internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replacesNull, bool ignoresUndeclared)
 {
+    // In Debezium's own events, such as schema changes, a null list means the same as an empty one.
+    private const string MetadataPrefix = "io.debezium.connector.";
+
     private readonly MappingBudget _budget = new();
 
     public Func<object, DynamicMessage> ForMessage(Schema schema, ProtoMessage type, int depth)
@@ -32,14 +35,14 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
     private Action<DynamicMessage, object> ForStruct(Schema schema, ProtoMessage type, int depth)
     {
         _budget.AddType(depth);
-        var members = new List<(Field Source, Action<DynamicMessage, object> Write, bool RejectsNull)>();
+        var members = new List<(Field Source, Action<DynamicMessage, object> Write, string? NullProblem)>();
         var undeclared = new List<Field>();
         foreach (var field in schema.Fields)
         {
             if (ProtobufMapping.IsUnion(field.Schema))
-                members.Add((field, ForStruct(field.Schema, type, depth + 1), false));
+                members.Add((field, ForStruct(field.Schema, type, depth + 1), null));
             else if (type.FindField(mapping.ToProtobufName(field.Name)) is { } target)
-                members.Add((field, ForField(field.Schema, target, depth), RejectsNull(target)));
+                members.Add((field, ForField(field.Schema, target, depth), FindNullProblem(target, schema)));
             else if (!ignoresUndeclared)
                 undeclared.Add(field);
         }
@@ -48,14 +51,14 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
         return (message, row) =>
         {
             LossChecks.RequireUnset((Struct)row, undeclared, replacesNull);
-            foreach (var (field, write, rejectsNull) in members)
+            foreach (var (field, write, nullProblem) in members)
             {
                 try
                 {
                     if (((Struct)row).Get(field, replacesNull) is { } value)
                         write(message, value);
-                    else if (rejectsNull)
-                        throw NullNotPreserved();
+                    else if (nullProblem is not null)
+                        throw new DataException(nullProblem);
                 }
                 catch (DataException error)
                 {
@@ -88,7 +91,7 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
     private Func<object, object> ForMap(Schema schema, ProtoMessage entryType, int depth)
     {
         var (writeKey, writeValue) = (ForField(schema.KeySchema!, entryType[1], depth), ForField(schema.ValueSchema!, entryType[2], depth));
-        var rejectsNull = RejectsNull(entryType[2]);
+        var nullProblem = FindNullProblem(entryType[2], schema);
         return map => ((IReadOnlyDictionary<object, object?>)map).Select(ToEntry).ToList();
 
         object ToEntry(KeyValuePair<object, object?> pair)
@@ -97,8 +100,8 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             writeKey(entry, pair.Key);
             if (ValueOrDefault(schema.ValueSchema!, pair.Value) is { } value)
                 writeValue(entry, value);
-            else if (rejectsNull)
-                throw NullNotPreserved();
+            else if (nullProblem is not null)
+                throw new DataException(nullProblem);
             return entry;
         }
     }
@@ -138,12 +141,17 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             : field.Enum!.FindNumber(symbol)
                 ?? throw new DataException($"The enum {field.Enum.FullName} has no value {Barnabas.Schemas.SchemaJson.Abbreviate(symbol)}.");
 
-    // Whether the settings require nulls to be preserved, although the field would be read as its zero value.
-    private bool RejectsNull(ProtoField field) =>
-        (mapping.UsesOptional || mapping.UsesWrappers) && !field.IsRepeated && (!field.HasPresence || field.Parent is ProtoMessage { IsMapEntry: true });
-
-    private static DataException NullNotPreserved() =>
-        new("The registered field cannot represent null. Make it optional, or unset optional.for.nullables and wrapper.for.nullables to write its zero value.");
+    // Returns null if the field preserves a null, or if the settings accept its zero value instead.
+    private string? FindNullProblem(ProtoField field, Schema parent) =>
+        field switch
+        {
+            { IsRepeated: true } when !mapping.HasNullSetting && parent.Name?.StartsWith(MetadataPrefix, StringComparison.Ordinal) != true =>
+                "Protobuf cannot represent a null array or map. Set the converter's optional.for.nullables=true to write it as an empty one.",
+            { IsRepeated: false }
+            and ({ HasPresence: false } or { Parent: ProtoMessage { IsMapEntry: true } }) when mapping.UsesOptional || mapping.UsesWrappers =>
+                "The registered field cannot represent null. Make it optional, or set the converter's optional.for.nullables=false to write its zero value.",
+            _ => null,
+        };
 
     private object? ValueOrDefault(Schema schema, object? value) => value ?? (replacesNull || !schema.IsOptional ? schema.DefaultValue : null);
 

@@ -22,7 +22,7 @@ internal sealed class LineFormat(string extension, string separator, int? gzipLe
 
     public static LineFormat Json(bool isDecimalNumeric, int? gzipLevel)
     {
-        var (json, values) = (new JsonText(), new JsonValues(isDecimalNumeric, replacesNull: false));
+        var (json, values) = (new JsonText(), new JsonValues(isDecimalNumeric, replacesNull: false) { UnwrapsDecimals = isDecimalNumeric });
         return new LineFormat(".json", "\n", gzipLevel, (record, row) =>
         {
             json.Reset();

@@ -82,7 +82,7 @@ internal static class StorageKeys
                     + "Defaults to true without Hive integration."
             )
             .Add("avro.codec", Text, "null", "The compression of Avro files.", OneOf("null", "deflate", "snappy"))
-            .Add("json.decimal.format", Text, "BASE64", "The notation of decimals in JSON files.", OneOfIgnoringCase("BASE64", "NUMERIC"))
+            .Add("json.decimal.format", Text, "NUMERIC", "The notation of decimals in JSON files.", OneOfIgnoringCase("BASE64", "NUMERIC"))
             .Add("format.bytearray.extension", Text, ".bin", "The file extension of ByteArrayFormat.")
             .Add("format.bytearray.separator", Text, null, "The text after each value of ByteArrayFormat, with Java's escapes. Defaults to a line feed.")
             .Add("hive.integration", Flag, "false", "Whether to maintain an external Hive table for each topic.")
