@@ -56,10 +56,6 @@ public sealed class Struct : IEquatable<Struct>
     /// <summary>Gets a field's value, or null if the field is unset.</summary>
     public object? GetWithoutDefault(Field field) => At(field.Index);
 
-    /// <summary>Gets a field's value. Only a required field gets its default, because the converter decides whether an optional field's null is kept.</summary>
-    [Experimental(Experiments.ConnectorHooks)]
-    public object? GetKeepingNull(Field field) => Get(field);
-
     /// <summary>Sets a field.</summary>
     /// <exception cref="DataException">The field does not exist, or the value does not match its schema.</exception>
     public Struct Put(string name, object? value) => Put(Lookup(name), value);
