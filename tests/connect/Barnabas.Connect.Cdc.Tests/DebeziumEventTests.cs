@@ -24,6 +24,16 @@ public sealed class DebeziumEventTests(Servers servers)
         ("\"snapshot\":null", "\"snapshot\":\"false\""),
     ];
 
+    // Debezium's defaults, where ours differ.
+    private static readonly string[] Defaults =
+    [
+        "event.converting.failure.handling.mode=warn",
+        "unavailable.value.placeholder=__debezium_unavailable_value",
+        "interval.handling.mode=numeric",
+        "bigint.unsigned.handling.mode=long",
+        "publication.autocreate.mode=all_tables",
+    ];
+
     [Theory]
     [InlineData("postgres", "postgres")]
     [InlineData("postgres", "postgres-unwrap")]
@@ -37,7 +47,7 @@ public sealed class DebeziumEventTests(Servers servers)
             .AsObject()
             .Where(setting => !setting.Key.StartsWith("database.", StringComparison.Ordinal))
             .ToDictionary(setting => setting.Key, setting => (string)setting.Value!);
-        await using var capture = await TestCapture.StartAsync(database, [.. config.Select(setting => $"{setting.Key}={setting.Value}")]);
+        await using var capture = await TestCapture.StartAsync(database, [.. Defaults, .. config.Select(setting => $"{setting.Key}={setting.Value}")]);
 
         // As in the reference run, the earlier changes are read before the column is added.
         var statements = (await File.ReadAllTextAsync(PathOf($"{dialect}-after.sql"))).Split("alter table");
@@ -48,6 +58,7 @@ public sealed class DebeziumEventTests(Servers servers)
         );
         await capture.PollUntilAsync(() => capture.Changes.Contains("c {'id':1}"));
 
+        config["transforms.unwrap.replace.null.with.default"] = "true";
         var chain = TransformationChain.Create(config, new PluginCatalog());
         var records = capture
             .Records.TakeWhile(record => !record.Topic.EndsWith(".last", StringComparison.Ordinal))

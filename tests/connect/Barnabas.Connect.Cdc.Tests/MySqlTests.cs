@@ -23,7 +23,11 @@ public sealed class MySqlTests(Servers servers)
             ("time(1)", "'-00:00:00.5'", "-500000"),
             ("time(4)", "'-838:59:58.9999'", "-3020398999900"),
             ("datetime(2)", "'0001-01-01 00:00:00.99'", "-62135596799010"),
-            ("date not null", "'0000-00-00'", "0"),
+            ("date not null", "'0000-00-00'", "'0000-00-00'"),
+            ("date", "'2024-02-30'", "'2024-02-30'"),
+            ("datetime(3)", "'2024-00-00 01:02:03.5'", "'2024-00-00 01:02:03.500'"),
+            ("timestamp null", "'0000-00-00'", "'0000-00-00 00:00:00'"),
+            ("bigint unsigned", "9223372036854775807", "9223372036854775807"),
             ("timestamp null", "'2024-04-22 09:00:00'", "'2024-04-22T00:00:00Z'"),
             ("bit(64)", "x'8000000000000001'", "'AQAAAAAAAIA='"),
             ("char(100)", "'😀 '", @"'\uD83D\uDE00'"),
@@ -54,7 +58,7 @@ public sealed class MySqlTests(Servers servers)
                 ],
         ];
         var names = string.Join(',', columns.Select((_, index) => $"c{index}"));
-        var insert = $"set sql_mode = ''; insert into t ({names}) values ({string.Join(',', columns.Select(column => column.Literal))});";
+        var insert = $"set sql_mode = 'ALLOW_INVALID_DATES'; insert into t ({names}) values ({string.Join(',', columns.Select(column => column.Literal))});";
         var database = await servers.CreateAsync(
             server,
             $"create table t ({string.Join(',', columns.Select((column, index) => $"c{index} {column.Type}"))}); {insert}"
@@ -392,6 +396,25 @@ public sealed class MySqlServerChangeTests(Servers servers)
         Assert.Equal(query.EndsWith("update", StringComparison.Ordinal), capture.Warnings?.Contains("LOCK TABLES", StringComparison.Ordinal) == true);
         await database.QueryAsync($"kill query {(await database.QueryAsync(find)).Single()}");
         await busy;
+    }
+
+    [Theory]
+    [InlineData("set global binlog_expire_logs_seconds = 3600", "binlog_expire_logs_seconds = 604800")]
+    [InlineData("create table mysql.rds_configuration select 'binlog retention hours' name, null + 0 value", "CALL mysql.rds_set_configuration")]
+    public async Task A_short_binlog_retention_is_reported_with_the_remedy(string setting, string remedy)
+    {
+        var database = await servers.CreateAsync("mariadb", setting);
+        try
+        {
+            await database.QueryAsync($"grant select on mysql.* to {database.Name}");
+            await using var capture = await TestCapture.StartAsync(database);
+
+            Assert.Contains(remedy, capture.Warnings, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await database.QueryAsync("set global binlog_expire_logs_seconds = default; drop table if exists mysql.rds_configuration");
+        }
     }
 
     [Fact]

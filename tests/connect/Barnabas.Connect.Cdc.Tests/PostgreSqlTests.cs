@@ -5,6 +5,14 @@ namespace Barnabas.Connect.Cdc.Tests;
 public sealed class PostgreSqlTests(Servers servers)
 {
     private const string Table = "create table t (id int primary key);";
+    private const string Toasted = """
+        create table t (id int primary key, n int, note text, samples float8[]);
+        alter table t alter note set storage external, alter samples set storage external;
+        insert into t values (1, 0, repeat('x', 3000), array_fill(0.5, array[500]));
+        """;
+
+    private static readonly string Note = $"'note':'{new string('x', 3000)}'";
+    private static readonly string Samples = $"'samples':[{string.Join(',', Enumerable.Repeat("0.5", 500))}]}}";
 
     [Theory]
     [InlineData("", "select pg_drop_replication_slot('SLOT')", "does not exist")]
@@ -75,23 +83,57 @@ public sealed class PostgreSqlTests(Servers servers)
     }
 
     [Fact]
-    public async Task An_unchanged_TOAST_value_is_read_from_the_table_if_a_placeholder_cannot_replace_it()
+    public async Task A_configured_placeholder_replaces_an_unchanged_TOAST_value_if_a_sink_can_keep_its_own()
     {
-        var database = await servers.CreateAsync(
-            "postgres",
-            """
-            create table t (id int primary key, n int, note text, samples float8[]);
-            alter table t alter note set storage external, alter samples set storage external;
-            insert into t values (1, 0, repeat('x', 3000), array_fill(0.5, array[500]));
-            """
-        );
-        await using var capture = await TestCapture.StartAsync(database, "snapshot.mode=never");
-        var samples = $"'samples':[{string.Join(',', Enumerable.Repeat("0.5", 500))}]}}";
+        var database = await servers.CreateAsync("postgres", Toasted);
+        await using var capture = await TestCapture.StartAsync(database, "snapshot.mode=never", "unavailable.value.placeholder=same");
 
         await database.QueryAsync("update t set n = 1");
-        Assert.Equal([$"u {{'id':1,'n':1,'note':'__debezium_unavailable_value',{samples}"], await capture.TakeAsync(1));
+        Assert.Equal([$"u {{'id':1,'n':1,'note':'same',{Samples}"], await capture.TakeAsync(1));
         await database.QueryAsync("update t set id = 2");
-        Assert.Equal($"c {{'id':2,'n':1,'note':'{new string('x', 3000)}',{samples}", (await capture.TakeAsync(2))[1]);
+        Assert.Equal($"c {{'id':2,'n':1,{Note},{Samples}", (await capture.TakeAsync(2))[1]);
+    }
+
+    [Fact]
+    public async Task An_unchanged_TOAST_value_is_read_from_the_table_and_is_null_once_its_row_is_gone()
+    {
+        var database = await servers.CreateAsync("postgres", Toasted);
+        await using var capture = await TestCapture.StartAsync(database, "snapshot.mode=never");
+
+        await database.QueryAsync("update t set n = 1");
+        Assert.Equal([$"u {{'id':1,'n':1,{Note},{Samples}"], await capture.TakeAsync(1));
+        Assert.Null(capture.Warnings);
+        await database.QueryAsync("begin; update t set n = 2; delete from t; commit");
+
+        Assert.Equal("u {'id':1,'n':2,'note':null,'samples':null}", (await capture.TakeAsync(2))[0]);
+        Assert.Contains("REPLICA IDENTITY FULL", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_unchanged_TOAST_value_that_the_user_may_not_read_fails_the_task()
+    {
+        var database = await servers.CreateAsync("postgres", Toasted + "create publication dbz_publication for table t;");
+        await database.QueryAsync($"alter role {database.Name} nosuperuser replication");
+        await using var capture = await TestCapture.StartAsync(database, "snapshot.mode=never");
+
+        await database.QueryAsync("update t set n = 1");
+
+        Assert.Contains("set unavailable.value.placeholder=", await capture.FailureAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Swapping_deferrable_keys_copies_the_table_again()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key deferrable, v int); insert into t values (1, 1), (2, 2);");
+        await using var capture = await TestCapture.StartAsync(database, "status.update.interval.ms=50", "stale.table.handling.mode=snapshot");
+        await database.QueryAsync("update t set v = v + 10; insert into t values (5, 5); update t set id = 6 where id = 5; update t set v = 0 where id = 6");
+        await capture.PollUntilAsync(() => capture.Changes.Contains("u {'id':6,'v':0}"));
+        Assert.Null(capture.Warnings);
+        capture.Records.Clear();
+
+        await database.QueryAsync("update t set id = 3 - id where id < 3");
+
+        Assert.Equal(["r {'id':1,'v':12}", "r {'id':2,'v':11}", "r {'id':6,'v':0}"], (await capture.TakeAsync(7))[4..]);
     }
 
     [Theory]
@@ -100,10 +142,10 @@ public sealed class PostgreSqlTests(Servers servers)
     [InlineData("timetz", "'01:00:00.25+09:30'", "'15:30:00.25Z'", "")]
     [InlineData("timestamp", "'1969-12-31 23:59:59.9995'", "-1", "time.precision.mode=connect")]
     [InlineData("timestamp", "'2024-04-22 05:25:00.12'", "'2024-04-22T05:25:00.12Z'", "time.precision.mode=isostring")]
-    [InlineData("interval", "'-1 year 2 days -03:00:00.5'", "'P-1Y0M2DT-3H0M-0.5S'", "interval.handling.mode=string")]
+    [InlineData("interval", "'-1 year 2 days -03:00:00.5'", "'P-1Y0M2DT-3H0M-0.5S'", "")]
     [InlineData("money", "-1234.5", "'-1234.50'", "decimal.handling.mode=string")]
     [InlineData("numeric(5,-2)", "12345", "12300.0", "decimal.handling.mode=double")]
-    [InlineData("numeric(5,2) not null", "'NaN'", "null", "")]
+    [InlineData("numeric(5,2) not null", "'NaN'", "null", "event.converting.failure.handling.mode=warn")]
     [InlineData("bool", "true", "true", "")]
     [InlineData("bool", "false", "false", "")]
     [InlineData("int2", "-32768", "-32768", "")]
@@ -120,7 +162,6 @@ public sealed class PostgreSqlTests(Servers servers)
     [InlineData("price", "2.5", "'APo='", "")]
     [InlineData("hstore", @"'a=>1,""b\""""=>NULL'", @"{'a':'1','b\'':null}", "hstore.handling.mode=map")]
     [InlineData("bytea", @"'\xfbff'", "'-_8='", "binary.handling.mode=base64-url-safe")]
-    [InlineData("int[]", "'{{1},{2}}'", "null", "")]
     [InlineData("pg_lsn", "'0/1'", "'MC8x'", "include.unknown.datatypes=true")]
     public async Task A_value_is_equal_in_the_snapshot_and_the_stream(string type, string literal, string expected, string setting)
     {

@@ -45,6 +45,32 @@ public sealed class PublicationTests(Servers servers)
     }
 
     [Fact]
+    public async Task Each_row_of_a_new_table_without_a_key_gets_one_event()
+    {
+        var database = await CreateAsync(11, Table);
+        await using var capture = await TestCapture.StartAsync(database, Quick, "table.include.list=public.u");
+
+        // The inserts continue until the table has been published for a while.
+        var writes = database.QueryAsync(
+            """
+            create table u (n serial);
+            do $$ declare later int = 0; begin
+                while later < 200 loop
+                    insert into u default values; commit; perform pg_sleep(0.002);
+                    later = later + (select count(*) from pg_publication_rel);
+                end loop;
+            end $$;
+            select count(*) from u
+            """
+        );
+        await capture.PollUntilAsync(() => writes.IsCompleted);
+        var count = int.Parse((await writes)[0], System.Globalization.CultureInfo.InvariantCulture);
+        await capture.PollUntilAsync(() => capture.Changes.Contains("r {'n':1}") && capture.Events.Count >= count);
+
+        Assert.Equal(Enumerable.Range(1, count), capture.Events.Select(change => (int)((Struct)change.Get("after")!).Get("n")!).Order());
+    }
+
+    [Fact]
     public async Task Two_connectors_share_the_default_publication()
     {
         var database = await CreateAsync(10, Table + "create table u (id int primary key); insert into u values (5);");

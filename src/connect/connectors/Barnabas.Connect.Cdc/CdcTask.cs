@@ -27,7 +27,7 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
     public override async Task StartAsync(SourceTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         _context = context;
-        var config = new CdcConfig(kind, configs);
+        var config = new CdcConfig(kind, configs) { RegistersSchemas = context.RegistersSchemas };
         var status = new CaptureStatus(context.Time, context.Logger)
         {
             Warns = context.Warns,

@@ -22,6 +22,8 @@ internal sealed class TestCapture(TestDatabase database, params string[] setting
         set => _offset = value;
     }
 
+    public bool RegistersSchemas { get; init; }
+
     public string? Warnings { get; private set; }
 
     public string? Progress { get; private set; }
@@ -61,6 +63,7 @@ internal sealed class TestCapture(TestDatabase database, params string[] setting
             ConnectorName = "capture",
             TaskNumber = 0,
             Offsets = this,
+            RegistersSchemas = RegistersSchemas,
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
             Warns = warnings => Warnings = warnings,

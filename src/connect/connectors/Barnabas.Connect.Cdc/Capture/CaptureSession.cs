@@ -73,7 +73,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
             _incremental.OnChange(change, Writer);
         if (change.Table.IsCaptured && change.Operation == "t")
             WriteTruncation(change, isNew);
-        else if (change.Table.IsCaptured)
+        else if (change.Table.IsCaptured && !(change.Table.KeySchema is null && _tables.LeaveToCopy(change.Table.Name)))
             Writer.Write(change, isNew);
     }
 

@@ -141,12 +141,21 @@ internal sealed class CapturedTables(
         var parts = await database.ListPartsAsync(database.Sql, cancellationToken);
         foreach (var table in parts.GroupBy(part => part.Table).ToList())
         {
-            if (coverage.IsStored && (table.Any(coverage.Covers) || table.Any(coverage.CoversPredecessor)))
+            if (coverage.IsStored && (table.Any(coverage.Covers) || table.Any(coverage.CoversPredecessor) || AwaitsFirstCopy(table.Key)))
                 continue;
             if (coverage.IsStored && IsCopied(table.Key) && await MayHaveRowsAsync(table.Key, cancellationToken))
                 coverage.SetUncopied(table.Key, true);
             coverage.Add(table);
         }
+    }
+
+    /// <summary>Returns whether a change of a table without a key needs no event, because the table's first copy, which is then due, would repeat it.</summary>
+    public bool LeaveToCopy(TableName table)
+    {
+        if (!AwaitsFirstCopy(table))
+            return false;
+        coverage.SetDue([table], true);
+        return true;
     }
 
     public async Task<TableSurvey> SurveyAsync(SqlSession sql, CancellationToken cancellationToken)
@@ -190,7 +199,7 @@ internal sealed class CapturedTables(
         return
         [
             .. from part in survey.Parts
-            where coverage.IsDue(part.Table) && MayBeCopied(part)
+            where coverage.IsDue(part.Table) && MayBeCopied(part) && !(AwaitsFirstCopy(part.Table) && Undecided().Contains(part))
             group part by part.Table into table
             select new TableCopy(table.Key, [.. table.Except(Undecided())]),
             .. from check in incomplete
@@ -283,6 +292,8 @@ internal sealed class CapturedTables(
     }
 
     private bool IsCopied(TableName table) => config.Snapshot.CopiesRows && config.SnapshotTables.Accepts(table.ToString());
+
+    private bool AwaitsFirstCopy(TableName table) => database.HasAddedKeyless(table) && IsCopied(table) && !coverage.CoversPredecessor(new(table, ""));
 
     // A publication may withhold a table on purpose. Otherwise the table is copied once it is published.
     private bool MayBeCopied(TablePart part) => part.IsLogged || !config.Snapshot.Streams;

@@ -75,6 +75,9 @@ internal interface IDatabase : IAsyncDisposable
     /// <summary>Makes the log report the changes of new captured tables, if the server does not do so automatically.</summary>
     Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken);
 
+    /// <summary>Whether this session has made the log report the changes of a table that has no primary key.</summary>
+    bool HasAddedKeyless(TableName table) => false;
+
     /// <summary>Returns the size of the log that the server retains for the connector, or null.</summary>
     Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken);
 

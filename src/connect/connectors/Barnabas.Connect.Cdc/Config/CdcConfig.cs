@@ -56,6 +56,9 @@ internal sealed class CdcConfig
 
     public TopicNames Topics { get; }
 
+    /// <inheritdoc cref="Sdk.SourceTaskContext.RegistersSchemas"/>
+    public bool RegistersSchemas { get; init; }
+
     /// <summary>The connector's name.</summary>
     public string Name => Values.Originals.GetValueOrDefault("name") ?? Prefix;
 

@@ -41,7 +41,6 @@ internal static class DebeziumKeys
         ("slot.stream.params", [], "the parameters of pgoutput cannot be changed"),
         ("gtid.source.includes", [], "GTIDs cannot be filtered"),
         ("gtid.source.excludes", [], "GTIDs cannot be filtered"),
-        ("binlog.buffer.size", ["0"], "transactions are not buffered"),
     ];
 
     // These are not driver parameters, or cannot affect the connector because it reads TIMESTAMP values as instants.

@@ -217,7 +217,7 @@ internal sealed class EventWriter
         var nanos = (_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         var (old, current) = (before is null ? null : table.Value(before), after is null ? null : table.Value(after));
         var transaction = operation == "r" ? null : NextTransactionField(table.Name.ToString());
-        var envelope = new Struct(table.EnvelopeSchema, [old, current, source, transaction, operation, nanos / 1_000_000, nanos / 1000, nanos]);
+        var envelope = table.Envelope([old, current, source, transaction, operation, nanos / 1_000_000, nanos / 1000, nanos]);
         Write(table.Topic, (after ?? before) is { } row ? Keys.Of(table, row) : null, envelope, headers);
     }
 

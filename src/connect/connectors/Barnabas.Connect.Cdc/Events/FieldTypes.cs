@@ -151,11 +151,17 @@ internal sealed class FieldTypes(CdcConfig config)
                 return new(Schema.String, raw => SpecialName((string)raw) ?? raw, "0");
         }
         if (scale is not { } fixedScale)
-            return new(VariableScaleDecimal, raw => SpecialName((string)raw) is null ? WithOwnScale((string)raw) : null, "0");
+            return Finite(VariableScaleDecimal, WithOwnScale);
         var builder = LogicalTypes.DecimalBuilder(fixedScale);
         if (precision is not null)
             builder.Parameter(LogicalTypes.PrecisionParameter, $"{precision}");
-        return new(builder.Build(), raw => SpecialName((string)raw) is null ? BigDecimal.Parse((string)raw).WithScale(fixedScale) : null, "0");
+        return Finite(builder.Build(), text => BigDecimal.Parse(text).WithScale(fixedScale));
+
+        static FieldType Finite(Schema schema, Func<string, object> parse) =>
+            new(schema, raw => SpecialName((string)raw) is null ? parse((string)raw) : OtherValue.Text((string)raw), "0")
+            {
+                WiderSetting = "decimal.handling.mode=string",
+            };
     }
 
     private static bool IsInfinite(object micros) => micros is DebeziumValues.PositiveInfinity or DebeziumValues.NegativeInfinity;

@@ -48,7 +48,7 @@ internal sealed partial class RecordKeys
         if (_last.Table != table || !ReferenceEquals(_last.History!.Current, table.KeySchema))
             _last = (table, Track(table, reportsChange: true));
         var (key, history) = (table.Key(row), _last.History!);
-        if (key is null || history.IsCurrentFirst)
+        if (key is null || history.IsCurrentFirst || !ReferenceEquals(key.Schema, table.KeySchema))
             return key;
         foreach (var schema in history.Schemas)
             if (KeyTypes.Convert(key, schema) is { } converted)

@@ -1,3 +1,5 @@
+using Barnabas.Connect.Jdbc.Dialects;
+
 namespace Barnabas.Connect.Cdc.Events;
 
 /// <summary>The name of a table in a PostgreSQL schema or a MySQL database.</summary>
@@ -20,7 +22,7 @@ internal sealed record TableDefinition(TableName Name, IReadOnlyList<TableColumn
     /// <summary>Whether rows can have the same key until their transaction ends.</summary>
     public bool IsKeyDeferrable { get; init; }
 
-    /// <summary>The SQL condition that selects the rows that the log reports, or null for all. Only the definition for a snapshot has it.</summary>
+    /// <summary>The SQL condition that selects the rows that the log reports, or null for all.</summary>
     public string? RowFilter { get; init; }
 
     /// <summary>Creates a definition from the names of its key's columns. It has no key if one of them is missing.</summary>
@@ -52,18 +54,24 @@ internal sealed record TableColumn(string Name, string TypeName, FieldType Type,
 
 /// <summary>The conversion of an SQL type to a Connect type.</summary>
 /// <param name="Schema">The schema, without the column's optionality and default.</param>
-/// <param name="Convert">Converts a raw value from a query or from the log. Returns null for a value that has no equivalent, such as a numeric NaN.</param>
+/// <param name="Convert">Converts a raw value from a query or from the log. Returns an <see cref="OtherValue"/> if the schema cannot hold it.</param>
 /// <param name="Zero">The raw value that fills a required field for which the log has no value.</param>
 internal sealed record FieldType(Schema Schema, Func<object, object?> Convert, object Zero)
 {
-    /// <summary>Whether the type is unsupported, so that values omit the column.</summary>
+    /// <summary>Whether <c>include.unknown.datatypes=false</c> omits the column from values.</summary>
     public bool IsOmitted { get; init; }
+
+    /// <summary>Debezium's type, which a key column has instead so that its keys select the same partitions, or null.</summary>
+    public FieldType? KeyType { get; init; }
+
+    /// <summary>The setting that gives the schema room for every value, or null.</summary>
+    public string? WiderSetting { get; init; }
 
     /// <summary>Whether a raw value may already be the Connect value, which is a number or a boolean. Readers then need not create its text.</summary>
     public bool IsPrimitive { get; init; }
 
     /// <summary>Returns a type that applies a function to raw values first.</summary>
-    public FieldType From(Func<object, object?> parse, object zero) => new(Schema, raw => parse(raw) is { } value ? Convert(value) : null, zero);
+    public FieldType From(Func<object, object?> parse, object zero) => new(Schema, raw => Convert(parse(raw)!), zero);
 }
 
 /// <summary>A marker for a value that the log omits.</summary>
@@ -74,6 +82,6 @@ internal sealed class MissingValue
     /// <summary>An unchanged TOAST value.</summary>
     public static MissingValue Unchanged { get; } = new();
 
-    /// <summary>An old value outside the replica identity.</summary>
+    /// <summary>An old value outside the replica identity, or an unchanged one that can no longer be read.</summary>
     public static MissingValue NotLogged { get; } = new();
 }

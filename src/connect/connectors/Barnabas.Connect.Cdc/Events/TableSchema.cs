@@ -1,3 +1,5 @@
+using Barnabas.Connect.Jdbc.Dialects;
+
 namespace Barnabas.Connect.Cdc.Events;
 
 /// <summary>
@@ -5,6 +7,9 @@ namespace Barnabas.Connect.Cdc.Events;
 /// </summary>
 internal sealed class TableSchema
 {
+    private const string FailureKey = "event.converting.failure.handling.mode";
+
+    private readonly SchemaVariants _variants = new();
     private readonly CdcConfig _config;
     private readonly CaptureStatus _status;
     private readonly TableColumn[] _columns;
@@ -21,23 +26,15 @@ internal sealed class TableSchema
         Topic = config.Topics.Of(Name);
         _key = config.KeyOf(definition);
         _hasOwnKey = _key == definition.Key;
+        foreach (var index in _key)
+            _columns[index] = _columns[index].Type.KeyType is { } type ? _columns[index] with { Type = type } : _columns[index];
         var tables = ColumnRules.TablesOf(definition);
         var names = Array.ConvertAll(_columns, column => Array.ConvertAll(tables, table => $"{table}.{column.Name}"));
-        var included = Enumerable.Range(0, _columns.Length).Where(index => config.Columns.Accepts(names[index])).ToList();
-        foreach (var column in included.Select(index => _columns[index]).Where(column => column.Type.IsOmitted))
-            status.Warn($"Events omit the column {Name}.{column.Name} of the unsupported type {column.TypeName}. Set include.unknown.datatypes=true.");
-        _value = [.. included.Where(index => !_columns[index].Type.IsOmitted)];
+        _value = [.. Enumerable.Range(0, _columns.Length).Where(index => config.Columns.Accepts(names[index]) && !_columns[index].Type.IsOmitted)];
         _isNeeded = [.. _columns.Select((_, index) => IsSignalTable || _value.Contains(index) || _key.Contains(index) || definition.Key.Contains(index))];
         _rules = [.. _columns.Zip(names, FindRule)];
         foreach (var index in _key.Where(index => _rules[index] is { IsMask: true }))
             status.Warn($"The column {Name}.{_columns[index].Name} is not masked in record keys. Choose other key columns with message.key.columns.");
-        if (_hasOwnKey && definition.IsKeyDeferrable)
-        {
-            status.Warn(
-                $"The key of {Name} is deferrable. If a transaction moves a key from one row to another, the delete can follow the new row's event. "
-                    + "Choose other key columns with message.key.columns."
-            );
-        }
         Build();
     }
 
@@ -54,6 +51,9 @@ internal sealed class TableSchema
     /// <summary>The positions of the columns of the record key.</summary>
     public IReadOnlyList<int> KeyColumns => _key;
 
+    /// <summary>Whether two rows can have the same record key until their transaction ends.</summary>
+    public bool IsKeyDeferrable => _hasOwnKey && Definition.IsKeyDeferrable;
+
     /// <summary>The key schema, or null if the table has no key.</summary>
     public Schema? KeySchema { get; private set; }
 
@@ -65,7 +65,7 @@ internal sealed class TableSchema
     public bool IsNeeded(int column) => _isNeeded[column];
 
     /// <summary>Replaces the raw values of a row with their Connect values.</summary>
-    /// <exception cref="DataException">A value cannot be represented, and <c>event.converting.failure.handling.mode</c> is <c>fail</c>.</exception>
+    /// <exception cref="DataException">A value cannot be represented, and the configuration does not allow a null.</exception>
     public object?[] Convert(object?[] row)
     {
         for (var i = 0; i < row.Length; i++)
@@ -78,23 +78,19 @@ internal sealed class TableSchema
         return row;
     }
 
-    /// <summary>Converts one raw value, which is not null.</summary>
+    /// <summary>Converts one raw value, which is not null. The result is an <see cref="OtherValue"/> if it needs another type than its field's.</summary>
     public object? Convert(int column, object raw)
     {
+        object? value;
         try
         {
-            return _columns[column].Type.Convert(raw);
+            value = _columns[column].Type.Convert(raw);
         }
         catch (Exception error) when (IsUnrepresentable(error))
         {
-            var problem = $"Failed to convert a value of the column {Name}.{_columns[column].Name}: {error.Message.TrimEnd('.')}.";
-            var mode = _config.Choice("event.converting.failure.handling.mode");
-            if (mode == "fail")
-                throw new DataException(problem, error);
-            if (mode == "warn")
-                _status.Warn($"{problem} Events contain null instead.", key: $"{Name}.{_columns[column].Name}");
-            return null;
+            return Substitute(_columns[column], raw is string text ? OtherValue.Text(text) : null, error);
         }
+        return value is OtherValue other ? Substitute(_columns[column], other, null) : value;
     }
 
     /// <summary>Returns null if the table has no key, the log lacks it, or a unique key has a null. Any other result could be the key of another row.</summary>
@@ -107,6 +103,10 @@ internal sealed class TableSchema
     }
 
     public Struct Value(object?[] row) => Select(ValueSchema, _value, row, appliesRules: true);
+
+    /// <summary>Creates an event from the values of its fields, the first two of which are results of <see cref="Value"/> or null.</summary>
+    public Struct Envelope(object?[] values) =>
+        IsUsual(values[0]) && IsUsual(values[1]) ? new(EnvelopeSchema, values) : _variants.Create(EnvelopeSchema, values);
 
     /// <summary>Whether an update has changed the record key. False if the log lacks the old key.</summary>
     public bool ChangesKey(object?[] before, object?[] after) =>
@@ -143,9 +143,29 @@ internal sealed class TableSchema
         return false;
     }
 
+    private bool IsUsual(object? row) => row is null || ReferenceEquals(((Struct)row).Schema, ValueSchema);
+
+    // A registry would reject the second type of a field, whichever value came first.
+    private object? Substitute(TableColumn column, OtherValue? other, Exception? error)
+    {
+        var mode = _config.Choice(FailureKey);
+        if (mode == "fail" && other is not null && !_config.RegistersSchemas)
+            return other;
+        var problem = $"The column {Name}.{column.Name} has a value that its field's type cannot hold.";
+        var wider = column.Type.WiderSetting is { } setting ? $" To keep such values, set {setting}." : "";
+        if (mode == "fail")
+        {
+            var message = $"{problem}{wider} To replace them, set {FailureKey}=warn.";
+            throw error is null ? new DataException(message) : new DataException(message, error);
+        }
+        if (mode == "warn")
+            _status.Warn($"{problem} Events contain {(other?.Nearest is null ? "null" : "1970-01-01")} instead.{wider}", key: $"{Name}.{column.Name}");
+        return other?.Nearest;
+    }
+
     private Struct Select(Schema schema, int[] columns, object?[] row, bool appliesRules)
     {
-        var values = new object?[columns.Length];
+        var (values, isUsual) = (new object?[columns.Length], true);
         for (var i = 0; i < values.Length; i++)
         {
             var (index, field) = (columns[i], schema.Fields[i].Schema);
@@ -157,11 +177,13 @@ internal sealed class TableSchema
             }
             if (value is MissingValue)
                 value = field.IsOptional ? null : field.DefaultValue ?? _columns[index].Type.Convert(_columns[index].Type.Zero);
-            if (appliesRules && _rules[index] is { } rule)
+            if (value is OtherValue)
+                isUsual = false;
+            else if (appliesRules && _rules[index] is { } rule)
                 value = rule.Apply(value, _columns[index].Length);
             values[i] = value is Struct nested && !nested.Schema.Equals(field) ? new Struct(field, [.. field.Fields.Select(nested.GetWithoutDefault)]) : value;
         }
-        return new Struct(schema, values);
+        return isUsual ? new Struct(schema, values) : _variants.Create(schema, values);
     }
 
     // The catalog can be newer than the row, and some values of a NOT NULL column have no equivalent.
@@ -224,7 +246,8 @@ internal sealed class TableSchema
     {
         try
         {
-            return column.Default is null || column.Type.Schema.Type == SchemaType.Struct ? null : column.Type.Convert(column.Default);
+            var value = column.Default is null || column.Type.Schema.Type == SchemaType.Struct ? null : column.Type.Convert(column.Default);
+            return value is OtherValue other ? other.Nearest : value;
         }
         catch (Exception error) when (IsUnrepresentable(error))
         {

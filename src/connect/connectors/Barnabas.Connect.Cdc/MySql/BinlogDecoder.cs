@@ -174,7 +174,7 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         }
     }
 
-    private bool IsRead(TableName name)
+    public bool IsRead(TableName name)
     {
         if (_isRead.Count >= MaxTableMaps)
             _isRead.Clear();
@@ -244,9 +244,6 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             case StatementKind.Begin when !Writer.IsInTransaction:
                 _thread = _event.ReadQuery().Thread;
                 Begin();
-                break;
-            case StatementKind.Rollback:
-                status.Warn("The binlog has a rollback to a savepoint, of changes that were already logged. Their events are not retracted.");
                 break;
             case StatementKind.Xa:
                 HandleXa(statement.Sql);

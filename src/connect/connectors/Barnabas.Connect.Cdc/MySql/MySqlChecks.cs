@@ -8,6 +8,9 @@ namespace Barnabas.Connect.Cdc.MySql;
 /// <summary>Checks the server's settings and the user's privileges. Each problem comes with the SQL that fixes it.</summary>
 internal static class MySqlChecks
 {
+    private const string Managed = "On a managed server, use the service's parameters instead.";
+    private const int MinRetentionHours = 24;
+
     private static readonly (string Name, string Value)[] Required = [("binlog_format", "ROW"), ("binlog_row_image", "FULL"), ("binlog_row_value_options", "")];
 
     /// <summary>Returns the statement that sets a global variable.</summary>
@@ -22,13 +25,16 @@ internal static class MySqlChecks
     )
     {
         if (database.Variables["log_bin"] != "ON")
-            return ["The binlog is disabled. Add log_bin, binlog_format=ROW and server_id=1 to the server's option file, and restart it."];
+            return
+            [
+                "The binlog is disabled. Add log_bin, binlog_format=ROW and server_id=1 to the server's option file, and restart it. On a managed server, enable backups.",
+            ];
         List<string> problems =
         [
             .. from setting in Required
             let actual = database.Variables.GetValueOrDefault(setting.Name, setting.Value)
             where actual != setting.Value
-            select $"{setting.Name} is {actual}. Run: {Set(database, setting.Name, setting.Value)}",
+            select $"{setting.Name} is {actual}. Run: {Set(database, setting.Name, setting.Value)} {Managed}",
         ];
         var account = (await database.Sql.ValueAsync("SELECT CURRENT_USER()", cancellationToken))!;
         var at = account.LastIndexOf('@');
@@ -48,12 +54,45 @@ internal static class MySqlChecks
         var captured = (await database.ListTablesAsync(cancellationToken)).Where(config.IsCaptured).Select(table => table.Namespace).Distinct().ToList();
         var isEmpty = captured.Count == 0;
         if (problems.Count == 0 && config.Snapshot.Streams)
+        {
             status.SetWarning("unlogged", await FindUnloggedChangesAsync(database, captured, cancellationToken));
+            status.SetWarning("retention", await FindShortRetentionAsync(database, cancellationToken));
+        }
         status.SetWarning(
             "filters",
             isEmpty ? $"No table matched the filters at the start. table.include.list needs the form database.table, and {user} needs SELECT on them." : null
         );
         return problems;
+    }
+
+    private static async Task<string?> FindShortRetentionAsync(MySqlDatabase database, CancellationToken cancellationToken)
+    {
+        const string Problem = "The server keeps its binlog for less than a day, so a long snapshot or a pause can lose the connector's position. Run: ";
+        if (await ReadRdsRetentionAsync(database, cancellationToken) is [[var hours]])
+            return Number(hours) < MinRetentionHours ? $"{Problem}CALL mysql.rds_set_configuration('binlog retention hours', 168);" : null;
+
+        // Zero means no limit.
+        var isInSeconds = database.Variables.TryGetValue("binlog_expire_logs_seconds", out var seconds);
+        var retention = isInSeconds ? Number(seconds) / 3600 : Number(database.Variables.GetValueOrDefault("expire_logs_days")) * 24;
+        return retention is > 0 and < MinRetentionHours && database.Variables.GetValueOrDefault("binlog_expire_logs_auto_purge") != "OFF"
+            ? $"{Problem}SET {(database.IsMariaDb ? "GLOBAL" : "PERSIST")} {(isInSeconds ? "binlog_expire_logs_seconds = 604800" : "expire_logs_days = 7")}; {Managed}"
+            : null;
+
+        static double Number(string? text) => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    }
+
+    // Amazon RDS and Aurora ignore the server's variables, and keep no binlog if this setting is null.
+    private static async Task<List<string?[]>> ReadRdsRetentionAsync(MySqlDatabase database, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await database.Sql.QueryAsync("SELECT value FROM mysql.rds_configuration WHERE name = 'binlog retention hours'", cancellationToken);
+        }
+        catch (DbException error) when (database.IsPermanent(error))
+        {
+            // Other servers lack the table.
+            return [];
+        }
     }
 
     private static async Task<string?> FindUnloggedChangesAsync(MySqlDatabase database, List<string> captured, CancellationToken cancellationToken)

@@ -105,7 +105,8 @@ internal sealed class MySqlDatabase : IDatabase
         await _sql.InitializeAsync(_config, cancellationToken);
         const string Query = """
             SHOW GLOBAL VARIABLES WHERE variable_name LIKE 'binlog\_%' OR variable_name LIKE 'log\_%\_updates'
-                OR variable_name IN ('version', 'log_bin', 'gtid_mode', 'server_id', 'server_uuid', 'lower_case_table_names', 'innodb_native_foreign_keys')
+                OR variable_name IN ('version', 'log_bin', 'gtid_mode', 'server_id', 'server_uuid', 'lower_case_table_names', 'innodb_native_foreign_keys',
+                    'expire_logs_days')
             """;
         Variables = (await _sql.QueryAsync(Query, cancellationToken)).ToDictionary(row => row[0]!, row => row[1] ?? "");
         IsMariaDb = Variables["version"].Contains("MariaDB", StringComparison.OrdinalIgnoreCase);

@@ -14,7 +14,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
     private readonly BinlogTables _tables;
     private readonly BinlogDecoder _decoder;
     private readonly GtidRecovery _gtidRecovery;
-    private BinlogDump? _dump;
+    private CommittedEvents? _dump;
     private IAsyncEnumerator<BinlogEvent>? _replay;
     private long _serverId;
     private BinlogEvent _event;
@@ -156,7 +156,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
             ? configured
             : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes($"{_config.Prefix} {_config.Name}")) | 0x10000;
         await _tables.StartAsync(_decoder.Position, _decoder.Gtids, cancellationToken);
-        _dump = await BinlogDump.StartAsync(_database.Login, _decoder.Position, _decoder.Gtids, _serverId, Annotates, cancellationToken);
+        _dump = await StartDumpAsync(_decoder.Position, _decoder.Gtids, _serverId, cancellationToken);
         return _decoder.Gtids is { IsEmpty: false } gtids ? $"the GTIDs after {gtids}" : _decoder.Position.ToString();
     }
 
@@ -164,7 +164,9 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
     {
         if (_decoder.Committed is var (transaction, end))
             (_replay, _decoder.Committed) = (
-                new PreparedReplay(_database.Login, _decoder, Annotates).ReadAsync(transaction, end, cancellationToken).GetAsyncEnumerator(cancellationToken),
+                new PreparedReplay(_decoder, (position, gtids, token) => StartDumpAsync(position, gtids, serverId: 0, token))
+                    .ReadAsync(transaction, end, cancellationToken)
+                    .GetAsyncEnumerator(cancellationToken),
                 null
             );
         if (_replay is not null && await _replay.MoveNextAsync())
@@ -214,6 +216,13 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
         await (_replay?.DisposeAsync() ?? default);
         await (_dump?.DisposeAsync() ?? default);
     }
+
+    private async Task<CommittedEvents> StartDumpAsync(BinlogPosition position, GtidSet? gtids, long serverId, CancellationToken cancellationToken) =>
+        new(
+            await BinlogDump.StartAsync(_database.Login, position, gtids, serverId, Annotates, cancellationToken),
+            (start, token) => BinlogDump.StartAsync(_database.Login, start, gtids: null, serverId: 0, Annotates, token),
+            _decoder.IsRead
+        );
 
     // A dump that starts after GTIDs skips their events, so its position can remain before the end.
     private Func<bool> CreateEndCheck((BinlogPosition Position, string? Gtids) end)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Runtime.InteropServices;
 using Barnabas.Connect.Cdc.MySql.Binlog;
+using Barnabas.Connect.Jdbc.Dialects;
 
 namespace Barnabas.Connect.Cdc.MySql;
 
@@ -9,6 +10,8 @@ namespace Barnabas.Connect.Cdc.MySql;
 internal sealed class MySqlTypes(CdcConfig config)
 {
     public const string Epoch = "1970-01-01 00:00:00";
+
+    private static readonly Schema UnsignedDecimal = LogicalTypes.DecimalBuilder(0).Parameter(LogicalTypes.PrecisionParameter, "20").Build();
 
     private readonly FieldTypes _fields = new(config);
 
@@ -39,20 +42,46 @@ internal sealed class MySqlTypes(CdcConfig config)
 
     private static double Real(object raw) => raw is string text ? double.Parse(text, CultureInfo.InvariantCulture) : (double)raw;
 
-    /// <summary>Returns microseconds since the Unix epoch. As in Debezium, a zero date is null, or the epoch if the column is required.</summary>
-    private static long? Micros(object raw, MySqlColumn column)
+    private static object Unsigned(object raw) =>
+        Integer(raw) is var number and >= 0 ? number : new OtherValue(UnsignedDecimal, new BigDecimal(unchecked((ulong)Integer(raw)), 0));
+
+    /// <summary>Returns microseconds since the Unix epoch, or null for a zero date or a day that its month lacks.</summary>
+    private static long? Micros(object raw)
     {
-        if (raw is string text)
+        if (raw is long micros)
+            return micros == 0 ? null : micros;
+        var (year, month, day, time) = raw is string text ? Parse(text) : (LocalTime)raw;
+
+        // The year 0 has the calendar of 400.
+        var exists = month > 0 && day > 0 && day <= DateTime.DaysInMonth(year == 0 ? 400 : year, month);
+        return exists ? (CivilTime.Days(year, month, day) * CivilTime.MicrosPerDay) + time : null;
+
+        static LocalTime Parse(string text)
         {
             var (year, month, day) = CivilTime.ParseDate(text.AsSpan(0, "1970-01-01".Length));
-            raw = new LocalTime(year, month, day, text.Length > "1970-01-01".Length ? CivilTime.ParseTime(text.AsSpan("1970-01-01 ".Length)) : 0);
+            return new(year, month, day, text.Length > "1970-01-01".Length ? CivilTime.ParseTime(text.AsSpan("1970-01-01 ".Length)) : 0);
         }
-        return raw switch
-        {
-            0L or LocalTime { Month: 0 } or LocalTime { Day: 0 } => column.IsNullable ? null : 0,
-            LocalTime local => (CivilTime.Days(local.Year, local.Month, local.Day) * CivilTime.MicrosPerDay) + local.Micros,
-            _ => (long)raw,
-        };
+    }
+
+    /// <summary>Returns a type for dates, in which one that does not exist is the server's text. Its nearest value is Debezium's.</summary>
+    private static FieldType Temporal(FieldType type, MySqlColumn column, Func<long, object, object> select)
+    {
+        var nearest = column.IsNullable ? null : type.Convert(select(0, Epoch));
+        return new(
+            type.Schema,
+            raw =>
+                Micros(raw) is { } micros
+                    ? type.Convert(select(micros, raw))
+                    : OtherValue.Text(raw as string ?? Format(raw as LocalTime? ?? default)) with
+                    {
+                        Nearest = nearest,
+                    },
+            Epoch
+        );
+
+        string Format(LocalTime time) =>
+            string.Create(CultureInfo.InvariantCulture, $"{time.Year:D4}-{time.Month:D2}-{time.Day:D2}")
+            + (column.DataType == "date" ? "" : " " + CivilTime.FormatTime(time.Micros, column.Length ?? 0).TrimEnd('Z'));
     }
 
     private static (byte[] Wkb, int? Srid) Spatial(object raw)
@@ -79,24 +108,25 @@ internal sealed class MySqlTypes(CdcConfig config)
                 raw => new BigDecimal(unchecked((ulong)Integer(raw)), 0),
                 "0"
             ),
+            ("bigint", true) when config.Choice("bigint.unsigned.handling.mode") == "auto" => new(Schema.Int64, Unsigned, "0")
+            {
+                WiderSetting = "bigint.unsigned.handling.mode=precise",
+            },
             ("int" or "bigint", _) => new(Schema.Int64, raw => Integer(raw), "0"),
             ("float", _) => new(Schema.Float32, raw => (float)Real(raw), "0"),
             ("double", _) => new(Schema.Float64, raw => Real(raw), "0"),
             ("decimal", _) => _fields.Decimal(column.Length, column.Scale ?? 0),
             ("bit", _) => FieldTypes.Bits(digits).From(raw => BinlogDump.Little(Integer(raw), (digits + 7) / 8), "0"),
             ("year", _) => FieldTypes.Logical(SchemaType.Int32, "time.Year", raw => (int)Integer(raw), "0"),
-            ("date", _) => _fields.Date.From(raw => (int?)(Micros(raw, column) / CivilTime.MicrosPerDay), Epoch),
-            ("datetime", _) => _fields.Timestamp(digits).From(raw => Micros(raw, column), Epoch),
+            ("date", _) => Temporal(_fields.Date, column, (micros, _) => (int)(micros / CivilTime.MicrosPerDay)),
+            ("datetime", _) => Temporal(_fields.Timestamp(digits), column, (micros, _) => micros),
 
             // TIME has a range of 838 hours, which needs microseconds at any precision.
             ("time", _) => _fields.Time(6).From(raw => raw is string text ? CivilTime.ParseTime(text) : raw, "00:00:00"),
 
             // Debezium's snapshots omit trailing zeros, and its stream does not. A key must not depend on that.
-            ("timestamp", _) => FieldTypes.Logical(
-                SchemaType.String,
-                "time.ZonedTimestamp",
-                raw => Micros(raw, column) is { } micros ? CivilTime.FormatInstant(micros, raw is string && !isKey ? null : digits) : null,
-                Epoch
+            ("timestamp", _) => Temporal(FieldTypes.Logical(SchemaType.String, "time.ZonedTimestamp", raw => raw, ""), column, (micros, raw) =>
+                CivilTime.FormatInstant(micros, raw is string && !isKey ? null : digits)
             ),
             ("enum", _) => FieldTypes.Enumeration("Enum", column.Labels),
             ("set", _) => FieldTypes.Enumeration("EnumSet", column.Labels),

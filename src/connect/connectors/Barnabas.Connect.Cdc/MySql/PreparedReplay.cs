@@ -4,7 +4,7 @@ using Barnabas.Connect.Cdc.MySql.Binlog;
 namespace Barnabas.Connect.Cdc.MySql;
 
 /// <summary>Reads the events of a committed XA transaction from memory, or else from a second binlog dump.</summary>
-internal sealed class PreparedReplay(BinlogLogin login, BinlogDecoder decoder, bool annotates)
+internal sealed class PreparedReplay(BinlogDecoder decoder, Func<BinlogPosition, GtidSet?, CancellationToken, Task<CommittedEvents>> startDump)
 {
     /// <summary>Returns the transaction's events and then the end of its commit. All have the position of the commit, which is the stream's.</summary>
     public async IAsyncEnumerable<BinlogEvent> ReadAsync(
@@ -25,7 +25,7 @@ internal sealed class PreparedReplay(BinlogLogin login, BinlogDecoder decoder, b
     private async IAsyncEnumerable<BinlogEvent> ReadAgainAsync(PreparedTransaction transaction, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var gtids = decoder.Gtids is null || transaction.Gtids is null ? null : new GtidSet(transaction.Gtids);
-        await using var dump = await BinlogDump.StartAsync(login, transaction.Position, gtids, serverId: 0, annotates, cancellationToken);
+        await using var dump = await startDump(transaction.Position, gtids, cancellationToken);
         if (!await FindStartAsync(dump, transaction.Xid, cancellationToken))
         {
             decoder.OnMissingTransaction(transaction);
@@ -36,7 +36,7 @@ internal sealed class PreparedReplay(BinlogLogin login, BinlogDecoder decoder, b
                 yield return read;
     }
 
-    private static async Task<bool> FindStartAsync(BinlogDump dump, string xid, CancellationToken cancellationToken)
+    private static async Task<bool> FindStartAsync(CommittedEvents dump, string xid, CancellationToken cancellationToken)
     {
         try
         {

@@ -7,6 +7,8 @@ internal sealed class PgOutputDecoder(PostgreSqlDatabase database, CdcConfig con
 
     private readonly Dictionary<uint, StreamedTable> _relations = [];
     private readonly LogicalMessages _logicalMessages = new(config);
+    private readonly UnchangedValues _unchanged = new(database, config, status);
+    private readonly DeferredKeys _deferredKeys = new();
     private readonly string _databaseName = config.Values.GetString("database.dbname");
     private (long Transaction, long Lsn, long Changes)? _debeziumPosition;
     private (string Name, long Lsn)? _origin;
@@ -64,6 +66,7 @@ internal sealed class PgOutputDecoder(PostgreSqlDatabase database, CdcConfig con
                 (var commitLsn, _commitMicros, _transaction, _origin) = (reader.ReadInt64(), reader.ReadTime(), reader.ReadUInt32(), null);
                 database.OnStreamed((uint)_transaction);
                 status.OnTransaction(_commitMicros);
+                _deferredKeys.OnTransaction();
                 UpdateTransactionId();
                 Writer.Begin(ReplicationSlot.ToLsn(commitLsn).ToString(), _commitMicros / 1000);
                 break;
@@ -166,76 +169,41 @@ internal sealed class PgOutputDecoder(PostgreSqlDatabase database, CdcConfig con
         var (relation, table) = (streamed.Relation, streamed.Schema!);
         if (justDefined is not null && table.IsCaptured)
             database.History.Observe(streamed, justDefined);
-        object?[]? before = null;
-        if ((char)reader.ReadByte() is not 'N' and var oldKind)
-        {
-            before = reader.ReadTuple(table);
-            for (var i = 0; oldKind == 'K' && i < before.Length; i++)
-                before[i] = relation.Columns[i].IsIdentity ? before[i] : MissingValue.NotLogged;
-            if (streamed.AddLabels(table.Convert(before)))
-                return DefineAndHandleRowAsync(streamed, message, null, cancellationToken);
-            if (kind == 'D')
-            {
-                if (oldKind == 'K' && LacksKey(relation, table) && !config.SkippedOperations.Contains('d', StringComparison.Ordinal))
-                    Handler.ReportStale(table.Name, Staleness.Rows, KeylessDelete);
-                Emit(table, "d", before, null);
-                return default;
-            }
+        var oldKind = (char)reader.ReadByte();
+        var before = oldKind == 'N' ? null : reader.ReadTuple(table);
+        for (var i = 0; oldKind == 'K' && i < before!.Length; i++)
+            before[i] = relation.Columns[i].IsIdentity ? before[i] : MissingValue.NotLogged;
+        if (before is not null && kind != 'D')
             reader.ReadByte();
-        }
-
-        var after = reader.ReadTuple(table);
-        var rawKey = after.Contains(MissingValue.Unchanged) ? Array.ConvertAll(table.Definition.Key, index => after[index] as string) : [];
-        if (streamed.AddLabels(table.Convert(after)))
+        var after = kind == 'D' ? null : reader.ReadTuple(table);
+        var rawKey = after is null ? null : UnchangedValues.FindKey(table, before, after);
+        if ((before is not null && streamed.AddLabels(table.Convert(before))) || (after is not null && streamed.AddLabels(table.Convert(after))))
             return DefineAndHandleRowAsync(streamed, message, null, cancellationToken);
-        List<int>? unavailable = null;
-        for (var i = 0; i < after.Length; i++)
-        {
-            if (after[i] != MissingValue.Unchanged)
-                continue;
-            if (before?[i] is { } old and not MissingValue)
-                after[i] = old;
-            else
-                (unavailable ??= []).Add(i);
-        }
-
-        // A placeholder tells a sink to keep its value, but the sink has none under a new key.
-        if (unavailable is not null && (before is null || !table.ChangesKey(before, after)))
-            unavailable.RemoveAll(index => table.PlaceholderFor(index) is not null);
-        if (unavailable is { Count: > 0 } && rawKey.Length > 0 && !rawKey.Contains(null))
-            return ReselectAsync(table, before, after, unavailable, rawKey!, cancellationToken);
-        Emit(table, kind == 'I' ? "c" : "u", before, after);
+        if (kind == 'D' && oldKind == 'K' && LacksKey(relation, table) && !config.SkippedOperations.Contains('d', StringComparison.Ordinal))
+            Handler.ReportStale(table.Name, Staleness.Rows, KeylessDelete);
+        if (rawKey is not null && _unchanged.Complete(table, before, after!) is { Count: > 0 } unavailable)
+            return ReselectAsync(table, before, after!, unavailable, rawKey, cancellationToken);
+        Emit(
+            table,
+            kind == 'I' ? "c"
+                : kind == 'U' ? "u"
+                : "d",
+            before,
+            after
+        );
         return default;
     }
 
-    // The current value may be newer than the change. A later event then has it too, or deletes the row.
     private async ValueTask ReselectAsync(
         TableSchema table,
         object?[]? before,
         object?[] after,
         List<int> unavailable,
-        string[] key,
+        string?[] key,
         CancellationToken cancellationToken
     )
     {
-        var columns = table.Definition.Columns;
-        var selected = string.Join(", ", unavailable.Select(index => database.SelectExpression(columns[index])));
-        var condition = table.Definition.Key.Zip(key, (index, value) => $"{database.SelectExpression(columns[index])} = {PostgreSqlText.Literal(value)}");
-        await database.AwaitVisibilityAsync(cancellationToken);
-        try
-        {
-            var query = $"select {selected} from {database.From(table.Name)} where {string.Join(" and ", condition)}";
-            foreach (var row in await database.Sql.QueryAsync(query, cancellationToken))
-            foreach (var (index, raw) in unavailable.Zip(row))
-                after[index] = (raw is null ? null : table.Convert(index, raw)) ?? after[index];
-        }
-        catch (System.Data.Common.DbException error) when (database.IsPermanent(error))
-        {
-            status.Warn(
-                $"Failed to read an unchanged TOAST value of {table.Name}, so its event lacks it: {error.Message}. "
-                    + $"Run: ALTER TABLE {PostgreSqlText.Identifier(table.Name)} REPLICA IDENTITY FULL;"
-            );
-        }
+        await _unchanged.ReadAsync(table, after, unavailable, key, cancellationToken);
         Emit(table, "u", before, after);
     }
 
@@ -251,6 +219,8 @@ internal sealed class PgOutputDecoder(PostgreSqlDatabase database, CdcConfig con
 
     private void Emit(TableSchema table, string operation, object?[]? before, object?[]? after)
     {
+        if (table.IsKeyDeferrable && _deferredKeys.Collides(table, before, after))
+            Handler.ReportStale(table.Name, Staleness.Values, "a transaction moved a deferrable key to another row");
         UpdateTransactionId();
         Handler.OnChange(new Change(table, operation, before, after, Source(table.Name)), IsWrittenByDebezium(isSingleRecord: before is null));
     }

@@ -79,6 +79,7 @@ internal sealed class PostgreSqlCatalog(PostgreSqlDatabase database, PostgreSqlT
         {
             Parents = [.. parents.Union(earlier?.Parents ?? [])],
             IsKeyDeferrable = logged.IsKeyDeferrable,
+            RowFilter = await ReadRowFilterAsync(relation.Id, cancellationToken),
         };
         return (definition, logged.ValidUntil);
     }

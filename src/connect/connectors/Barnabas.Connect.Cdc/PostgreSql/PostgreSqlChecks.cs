@@ -42,7 +42,11 @@ internal static class PostgreSqlChecks
 
         problems.AddRange(await database.Identities.FindProblemsAsync(database.Sql, cancellationToken));
         if (server[0] != "logical")
-            problems.Add($"wal_level is {server[0]}. Run this, and restart PostgreSQL: ALTER SYSTEM SET wal_level = logical;");
+            problems.Add(
+                server[6] == "t"
+                    ? $"wal_level is {server[0]}. Enable logical replication in the service's parameters, and restart PostgreSQL."
+                    : $"wal_level is {server[0]}. Run this, and restart PostgreSQL: ALTER SYSTEM SET wal_level = logical;"
+            );
         if (server[4] != "t")
             problems.Add($"The user lacks the REPLICATION attribute. Run: ALTER ROLE {user} REPLICATION;");
         if (await database.Slot.ReadAsync(database.Sql, cancellationToken) is { } state)

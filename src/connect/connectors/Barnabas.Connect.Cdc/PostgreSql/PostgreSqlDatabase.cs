@@ -167,6 +167,8 @@ internal sealed class PostgreSqlDatabase : IDatabase
 
     public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, cancellationToken);
 
+    public bool HasAddedKeyless(TableName table) => Publication.AddedKeyless.Contains(table);
+
     public async Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken) =>
         (await Slot.ReadAsync(sql, cancellationToken))?.RetainedBytes;
 

@@ -46,20 +46,21 @@ internal sealed record PostgreSqlType(string Name, int Modifier, List<string>? L
 internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
 {
     private const string Epoch = "1970-01-01 00:00:00";
+    private const string UnknownKey = "include.unknown.datatypes";
+    private const string IntervalKey = "interval.handling.mode";
+    private const string MoneyKey = "money.fraction.digits";
 
     private readonly FieldTypes _fields = new(config);
 
     public TableColumn Define(string name, PostgreSqlType type, bool isOptional, string? defaultExpression)
     {
-        var converted = Find(type)
-            ?? Parsed(_fields.Binary, Encoding.UTF8.GetBytes, "") with
-            {
-                IsOmitted = !config.Values.GetBoolean("include.unknown.datatypes"),
-            };
+        var known = Find(type);
+        var converted = known ?? Unknown();
 
         // As in Debezium, the default of a function is the type's zero.
         var (constant, isFunction) = PostgreSqlText.Default(defaultExpression);
-        var hasDefault = type is { Element: null, Name: not ("bytea" or "money" or "hstore") } && !converted.IsOmitted;
+        var hasDefault =
+            type is { Element: null, Name: not ("bytea" or "money" or "hstore") } && (known is not null || converted is { IsOmitted: false, KeyType: null });
         return new(name, type.Name, converted, isOptional)
         {
             Default = hasDefault ? constant ?? (isFunction ? converted.Zero : null) : null,
@@ -82,19 +83,30 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
             "[]"
         );
 
-    private static FieldType ArrayOf(FieldType element) =>
-        new(
-            SchemaBuilder.Array(SchemaBuilder.Copy(element.Schema).Optional().Build()).Build(),
-            raw =>
+    // An array type does not specify its dimensions. A list has no lower bound, and all its elements have one type.
+    private static FieldType ArrayOf(FieldType element)
+    {
+        var schema = ListOf(element.Schema, depth: 1);
+        return new(schema, raw => Read((string)raw), "{}") { WiderSetting = element.WiderSetting };
+
+        object Read(string text)
+        {
+            var isExact = text[0] == '{';
+            var parser = new PostgreSqlArray(text, ',', item =>
             {
-                var parser = new PostgreSqlArray((string)raw, ',', text => text);
-                var texts = parser.Read();
-                return parser.Depth == 1
-                    ? texts.ConvertAll(text => text is null ? null : element.Convert(text))
-                    : throw new DataException("Multidimensional arrays are not supported.");
-            },
-            "{}"
-        );
+                var value = element.Convert(item)!;
+                isExact &= value is not OtherValue;
+                return value;
+            });
+            var list = parser.Read();
+            return !isExact ? OtherValue.Text(text)
+                : parser.Depth > 1 ? new OtherValue(ListOf(element.Schema, parser.Depth), list)
+                : list;
+        }
+
+        static Schema ListOf(Schema item, int depth) =>
+            depth == 0 ? item : ListOf(SchemaBuilder.Array(SchemaBuilder.Copy(item).Optional().Build()).Build(), depth - 1);
+    }
 
     private static string HstoreJson(string text)
     {
@@ -115,6 +127,35 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
     private static string UtcTime(string text) =>
         CivilTime.FormatTime((PostgreSqlText.Time(text) + CivilTime.MicrosPerDay) % CivilTime.MicrosPerDay, digits: null);
 
+    private static FieldType Bits(PostgreSqlType type) => Parsed(FieldTypes.Bits(type.Length ?? int.MaxValue), PostgreSqlText.Bits, "0");
+
+    private static FieldType TextUnless(Predicate<string> isExact, FieldType type) =>
+        type with
+        {
+            Convert = raw => isExact((string)raw) ? type.Convert(raw) : OtherValue.Text((string)raw),
+        };
+
+    // A number cannot hold months exactly.
+    private FieldType Interval()
+    {
+        var number = FieldTypes.Logical(SchemaType.Int64, "time.MicroDuration", raw => PostgreSqlText.IntervalMicros((string)raw), "PT0S");
+        var text = FieldTypes.Logical(
+            SchemaType.String,
+            "time.Interval",
+            raw => raw is "infinity" or "-infinity" ? raw : PostgreSqlText.IntervalText((string)raw),
+            "PT0S"
+        );
+        return config.Choice(IntervalKey) == "numeric" ? number
+            : config.Values.IsGiven(IntervalKey) ? text
+            : text with { KeyType = TextUnless(value => !value.Split('T')[0].AsSpan().ContainsAny('Y', 'M'), number) };
+    }
+
+    private FieldType Unknown()
+    {
+        var bytes = Parsed(_fields.Binary, Encoding.UTF8.GetBytes, "");
+        return config.Values.IsGiven(UnknownKey) ? bytes with { IsOmitted = !config.Values.GetBoolean(UnknownKey) } : FieldTypes.Text with { KeyType = bytes };
+    }
+
     private FieldType? Find(PostgreSqlType type) =>
         type switch
         {
@@ -134,7 +175,11 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
             "float4" => Number<float>(Schema.Float32),
             "float8" => Number<double>(Schema.Float64),
             "numeric" => _fields.Decimal(type.Length, type.Scale),
-            "money" => Parsed(_fields.Decimal(null, config.Values.GetInt("money.fraction.digits")), text => PostgreSqlText.Money(text, moneyScale), "0"),
+            "money" => Parsed(
+                _fields.Decimal(null, Math.Max(config.Values.GetInt(MoneyKey), config.Values.IsGiven(MoneyKey) ? 0 : moneyScale)),
+                text => PostgreSqlText.Money(text, moneyScale),
+                "0"
+            ),
             "text" or "varchar" or "bpchar" or "char" or "name" or "citext" or "isbn" or "inet" or "cidr" or "macaddr" or "macaddr8" => FieldTypes.Text,
             "int4range" or "int8range" or "numrange" or "tsrange" or "tstzrange" or "daterange" => FieldTypes.Text,
             "json" or "jsonb" => FieldTypes.TextOf("Json", "{}"),
@@ -143,7 +188,13 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
             "ltree" => FieldTypes.TextOf("Ltree"),
             "tsvector" => FieldTypes.TextOf("Tsvector"),
             "bytea" => Parsed(_fields.Binary, text => Convert.FromHexString(text.AsSpan(2)), @"\x"),
-            "bit" or "varbit" => Parsed(FieldTypes.Bits(type.Length ?? int.MaxValue), PostgreSqlText.Bits, "0"),
+            "bit" => Bits(type),
+
+            // Debezium's bytes do not show the length of a value.
+            "varbit" => FieldTypes.Text with
+            {
+                KeyType = TextUnless(text => type.Length is { } length ? text.Length == length : text.StartsWith('1'), Bits(type)),
+            },
             "date" => Parsed(_fields.Date, PostgreSqlText.Date, "1970-01-01"),
             "time" => Parsed(_fields.Time(type.Digits), text => PostgreSqlText.Time(text), "00:00:00"),
             "timetz" => FieldTypes.Logical(SchemaType.String, "time.ZonedTime", raw => UtcTime((string)raw), "00:00:00"),
@@ -154,13 +205,7 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
                 raw => raw is "infinity" or "-infinity" ? raw : CivilTime.FormatInstant(PostgreSqlText.Timestamp((string)raw), type.Digits),
                 Epoch
             ),
-            "interval" when config.Choice("interval.handling.mode") == "string" => FieldTypes.Logical(
-                SchemaType.String,
-                "time.Interval",
-                raw => PostgreSqlText.IntervalText((string)raw),
-                "PT0S"
-            ),
-            "interval" => FieldTypes.Logical(SchemaType.Int64, "time.MicroDuration", raw => PostgreSqlText.IntervalMicros((string)raw), "PT0S"),
+            "interval" => Interval(),
             "hstore" when config.Choice("hstore.handling.mode") == "json" => Parsed(FieldTypes.TextOf("Json"), HstoreJson, ""),
             "hstore" => new(SchemaBuilder.Map(Schema.String, Schema.OptionalString).Build(), raw => PostgreSqlText.Hstore((string)raw), ""),
             "point" => Parsed(FieldTypes.Point, PostgreSqlText.Point, "(0,0)"),

@@ -11,8 +11,12 @@ internal sealed class Publication(PostgreSqlDatabase database, CdcConfig config,
 
     private readonly PublicationWarnings _warnings = new(config, status, PostgreSqlText.Identifier(config.Values.GetString("publication.name")));
     private volatile HashSet<TableName> _partitioned = [];
+    private volatile HashSet<TableName> _addedKeyless = [];
 
     public string Name { get; } = config.Values.GetString("publication.name");
+
+    /// <inheritdoc cref="IDatabase.HasAddedKeyless"/>
+    public IReadOnlySet<TableName> AddedKeyless => _addedKeyless;
 
     private bool AsksForRoots => config.Values.GetBoolean("publish.via.partition.root");
 
@@ -132,6 +136,7 @@ internal sealed class Publication(PostgreSqlDatabase database, CdcConfig config,
         var tables = await SetIdentitiesAsync(sql, publication, cancellationToken);
         var plan = Plan(publication, tables);
         var (missing, blocked) = (plan.FindMissing(database.Version), plan.FindBlocked());
+        _addedKeyless = [.. _addedKeyless, .. from table in missing where !table.HasKeyIdentity && !table.IsPartitioned select table.Name];
         foreach (var (action, changed) in new[] { ("ADD", missing), ("DROP", blocked) }.Where(change => change.Item2.Count > 0))
             await TryAsync(sql, $"ALTER PUBLICATION {PostgreSqlText.Identifier(Name)} {action} TABLE {ListOf(changed)}", LockTimeout, cancellationToken);
         _warnings.Update(publication, missing.Count + blocked.Count > 0 ? await ListTablesAsync(sql, cancellationToken) : tables);

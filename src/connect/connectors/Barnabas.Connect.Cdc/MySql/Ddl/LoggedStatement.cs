@@ -7,10 +7,9 @@ internal enum StatementKind
 {
     Other,
     Begin,
-    Commit,
 
-    /// <summary>A rollback to a savepoint, of changes that are already in the log.</summary>
-    Rollback,
+    /// <summary>The end of a transaction, also by a rollback.</summary>
+    Commit,
     Xa,
 
     /// <summary>An INSERT, UPDATE or DELETE that was logged as a statement instead of as rows.</summary>
@@ -105,7 +104,7 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
             {
                 "BEGIN" => Of(StatementKind.Begin),
                 "COMMIT" => Of(StatementKind.Commit),
-                "ROLLBACK" => Of(tokens.Is("TO") ? StatementKind.Rollback : StatementKind.Commit),
+                "ROLLBACK" => Of(tokens.Is("TO") ? StatementKind.Other : StatementKind.Commit),
                 "XA" => Of(StatementKind.Xa),
                 "INSERT" or "REPLACE" or "UPDATE" or "DELETE" or "LOAD" or "WITH" => ParseDml(tokens, verb),
                 "TRUNCATE" when tokens.Accept("TABLE") is var _ => Of(StatementKind.Truncate, tokens.TakeTable()),
