@@ -1,3 +1,4 @@
+using Barnabas.Client.Memory;
 using Barnabas.Client.Networking;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
@@ -36,6 +37,9 @@ public sealed record ClientEnvironment
     /// <summary>The time after which a pending connection or call is logged, or null for never. Tools set it, because a user is waiting.</summary>
     internal TimeSpan? StallWarningDelay { get; init; }
 
+    /// <summary>The memory budget of the services that use this environment. The default is fixed, so that a test does not depend on its machine.</summary>
+    internal MemoryBudget Memory { get; init; } = new(64L << 30);
+
     /// <summary>The operating system's sockets and clock, and a random source with an unpredictable seed.</summary>
     public static ClientEnvironment ForProgram(ILoggerFactory? loggerFactory = null) =>
         new()
@@ -45,6 +49,7 @@ public sealed record ClientEnvironment
             // HashCode is seeded randomly per process. A cryptographic source would load OpenSSL just for jitter.
             Random = new Random(HashCode.Combine(TimeProvider.System.GetTimestamp())),
             LoggerFactory = loggerFactory ?? NullLoggerFactory.Instance,
+            Memory = MemoryBudget.OfProcess,
         };
 
     /// <summary>Calls the action with the delay in seconds, unless the result is disposed first.</summary>

@@ -127,8 +127,9 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
 
     private void CheckBodySize(long bytes)
     {
-        if (bytes > options.Limits.BodyBytes)
-            throw new BadHttpRequestException($"The request body is too large. The limit is {options.Limits.BodyBytes} bytes.", 413);
+        var limit = Math.Min(options.Limits.BodyBytes, options.Limits.Budget?.Limit ?? long.MaxValue);
+        if (bytes > limit)
+            throw new BadHttpRequestException($"The request body is too large. The limit is {limit} bytes.", 413);
     }
 
     // Converts an absolute-form target, as sent to a proxy, to a path. The host is ignored.

@@ -11,13 +11,16 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private const long TrimThresholdBytes = 2 * 1024 * 1024;
 
     private readonly IdleMemory _idleMemory;
+    private readonly OutOfMemoryReporter _outOfMemory;
     private readonly LogSink _sink;
 
     private WorkerProcess(HostContext context, LogLevels levels)
     {
-        _sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, "connect.log"), context.Time);
+        var logFile = Path.Combine(context.LogDirectory, "connect.log");
+        _sink = new LogSink(LogConsole.OfServer(context), logFile, context.Time);
         _idleMemory = new IdleMemory(new ProcessMemory(), context.Time, TrimThresholdBytes);
         Loggers = new NodeLoggerFactory(levels, new TextLayout(), _sink, context.Time);
+        _outOfMemory = OutOfMemoryReporter.Install(logFile, context.Time, Loggers.CreateLogger("Barnabas.Connect"));
     }
 
     public NodeLoggerFactory Loggers { get; }
@@ -41,6 +44,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _outOfMemory.Dispose();
         Loggers.Dispose();
         await _sink.DisposeAsync();
         _idleMemory.Dispose();

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Barnabas.Client.Memory;
 using Barnabas.Configuration;
 using Barnabas.Registry;
 using Barnabas.Registry.Rest;
@@ -51,14 +52,14 @@ internal sealed record ProxyOptions(
     ];
 
     /// <exception cref="ConfigException">A setting is invalid, or a file that it names cannot be read.</exception>
-    public static ProxyOptions Parse(IReadOnlyDictionary<string, string> properties, TimeProvider time, ILogger logger)
+    public static ProxyOptions Parse(IReadOnlyDictionary<string, string> properties, MemoryBudget memory, TimeProvider time, ILogger logger)
     {
         var settings = new RegistrySettings(properties);
         if (Array.Find(UnsupportedRestrictions, key => settings.Find(key) is not null) is { } restriction)
             throw new ConfigException($"The REST Proxy does not support {restriction}. Remove it, and restrict access with ACLs.");
         var options = new ProxyOptions(
             RestOptions.Read(settings, 8082, ReadOrigins(settings), time, logger),
-            ReadLimits(settings),
+            ReadLimits(settings, memory),
             ReadClient(settings),
             SchemaOptions.Read(settings),
             (int)settings.Number("barnabas.rest.max.principals", 100),
@@ -83,9 +84,10 @@ internal sealed record ProxyOptions(
 
     private static string ToPattern(string origin) => Regex.Escape(origin.TrimEnd('/')).Replace(@"\*", ".*", StringComparison.Ordinal);
 
-    private static HttpLimits ReadLimits(RegistrySettings settings)
+    private static HttpLimits ReadLimits(RegistrySettings settings, MemoryBudget memory)
     {
-        var (request, buffer) = (settings.Number(RequestKey, 4 << 20, 256 << 20), settings.Number(BufferKey, 64 << 20, long.MaxValue));
+        var request = settings.Number(RequestKey, 4 << 20, 256 << 20);
+        var buffer = settings.Number(BufferKey, Math.Max(64 << 20, BufferPerRequest * request), long.MaxValue);
         if (buffer < BufferPerRequest * request)
             throw new ConfigException($"{BufferKey} must be at least {BufferPerRequest} times {RequestKey}.");
         return new HttpLimits
@@ -94,7 +96,7 @@ internal sealed record ProxyOptions(
             HeaderBytes = 16 * 1024,
             Connections = (int)settings.Number("barnabas.rest.max.connections", 2_000),
             SpareConnections = 200,
-            Budget = new ByteBudget(buffer),
+            Budget = new RequestBudget(memory, buffer),
             Transfer = TimeSpan.FromMilliseconds(settings.Number("barnabas.rest.transfer.timeout.ms", 30_000)),
             Stop = ProxyServer.DrainTimeout + TimeSpan.FromSeconds(2),
         };

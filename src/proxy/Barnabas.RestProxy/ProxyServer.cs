@@ -33,12 +33,12 @@ internal sealed class ProxyServer(HttpServer http, CallerAccess callers, SchemaE
     {
         OneThread.LeaveCallersContext();
         var (time, logger) = (environment.Time, environment.LoggerFactory.CreateLogger(Category));
-        var options = ProxyOptions.Parse(properties, time, logger);
+        var options = ProxyOptions.Parse(properties, environment.Memory, time, logger);
         var callers = await CallerAccess.CreateAsync(options, environment, logger);
         SchemaEncoder? schemas = null;
         try
         {
-            schemas = options.Schemas is null ? null : new SchemaEncoder(options.Schemas, time);
+            schemas = options.Schemas is null ? null : new SchemaEncoder(options.Schemas, environment.Memory, time);
             var (rest, routes) = (options.Rest, new RouteTable());
             new ProduceRoutes(options.Limits, schemas, environment.Random, logger).Map(routes);
             MetadataRoutes.Map(routes);

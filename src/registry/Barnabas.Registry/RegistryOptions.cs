@@ -1,3 +1,4 @@
+using Barnabas.Client;
 using Barnabas.Registry.Rest;
 using Barnabas.Registry.State;
 using Barnabas.Registry.Store;
@@ -24,15 +25,15 @@ internal sealed record RegistryOptions(
     public int MaxRequestBytes => EscapedSize(MaxSchemaBytes);
 
     /// <exception cref="Configuration.ConfigException">A setting is invalid, or a file that it names cannot be read.</exception>
-    public static RegistryOptions Parse(IReadOnlyDictionary<string, string> properties, TimeProvider time, ILogger logger)
+    public static RegistryOptions Parse(IReadOnlyDictionary<string, string> properties, ClientEnvironment environment, ILogger logger)
     {
         var settings = new RegistrySettings(properties);
         foreach (var key in UnneededKeys)
             settings.Find(key);
         var maxSchemaBytes = (int)settings.Number(MaxSchemaBytesKey, 1024 * 1024, SchemaLimits.MaxTextLength);
         var options = new RegistryOptions(
-            StoreOptions.Read(settings, EscapedSize(maxSchemaBytes)),
-            RestOptions.Read(settings, time, logger),
+            StoreOptions.Read(settings, EscapedSize(maxSchemaBytes), environment.Memory),
+            RestOptions.Read(settings, environment.Time, logger),
             settings.Choice("schema.compatibility.level", SubjectConfig.Levels)
                 ?? settings.Choice("avro.compatibility.level", SubjectConfig.Levels)
                 ?? "BACKWARD",

@@ -38,19 +38,24 @@ internal sealed class RegistryServer(SchemaStore store, HttpServer http, IReadOn
     {
         OneThread.LeaveCallersContext();
         var (time, logger) = (environment.Time, environment.LoggerFactory.CreateLogger("Barnabas.Registry"));
-        var options = RegistryOptions.Parse(properties, time, logger);
+        var options = RegistryOptions.Parse(properties, environment, logger);
         var store = await SchemaStore.OpenAsync(options.Store, new RegistryState(options.DefaultLevel), environment, cancellationToken);
         try
         {
             var rest = options.Rest;
-            var handler = new HeaderHandler(new RegistryHandler(store, options, logger), rest.Headers, rest.Origins, time);
+            var handler = new HeaderHandler(new RegistryHandler(store, options, environment.Memory, time, logger), rest.Headers, rest.Origins, time);
             var server = new HttpServerOptions
             {
                 Name = "schema registry",
                 Guard = rest.Guard,
                 RequestLevel = LogLevel.Debug,
                 // Every producer and consumer keeps a connection open.
-                Limits = new HttpLimits { BodyBytes = options.MaxRequestBytes, Connections = 4_000 },
+                Limits = new HttpLimits
+                {
+                    BodyBytes = options.MaxRequestBytes,
+                    Connections = 4_000,
+                    Budget = new RequestBudget(environment.Memory, long.MaxValue),
+                },
             };
             var sockets = await RestListener.BindAsync(rest.Listeners, rest.Tls, httpTransport, logger);
             var requests = new RequestCounter(handler, time);

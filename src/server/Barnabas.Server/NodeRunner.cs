@@ -173,8 +173,7 @@ internal static class NodeRunner
         var random = new Random(Random.Shared.Next());
         ProcessThreading.DisableInlineCompletions();
         ProcessThreading.ReservePoolThreads();
-        FatalExit.Install(LogFileOf(context));
-        using var outOfMemory = new OutOfMemoryReporter(context.Time, logger);
+        using var outOfMemory = OutOfMemoryReporter.Install(LogFileOf(context), context.Time, logger);
         (config, var sockets, var note) = await NodeAddresses.ResolveAsync(config, new PhysicalDisk(), context.Stop);
         if (note is not null)
             ServerLogMessages.AddressRules(logger, note);

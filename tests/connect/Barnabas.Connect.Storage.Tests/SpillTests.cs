@@ -1,3 +1,4 @@
+using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Storage.Tests.Support;
 
 namespace Barnabas.Connect.Storage.Tests;
@@ -11,6 +12,21 @@ public sealed class SpillTests : IDisposable
     private readonly Datasets _datasets = new();
 
     public void Dispose() => _datasets.Dispose();
+
+    [Theory]
+    [InlineData("name=test", 0, 300_000)]
+    [InlineData("buffer.memory.bytes=33554432", 2_000_000, 3_000_000)]
+    public async Task A_small_memory_share_lowers_only_the_default_buffer(string setting, int minBytes, int maxBytes)
+    {
+        var values = Enumerable.Range(0, 20).Select(n => $"{n:D2}{new string('x', 100_000)}").ToList();
+        var task = await TaskDriver.StartAsync(_store, ["format.class=StringFormat", setting], memory: TaskMemory.Of(8 << 20, TimeProvider.System));
+
+        await task.PutValuesAsync(values);
+
+        Assert.InRange(task.Sink.Usage.MemoryBytes, minBytes, maxBytes);
+        await task.CloseAsync();
+        Assert.Equal(values, _store.Lines);
+    }
 
     // With 30 records first, the rows are already spilled, and the encoded file is what fails.
     [Theory]

@@ -96,11 +96,13 @@ public sealed class RecordCountsTests
 
         retry.OnUnfinished(readsAhead: true);
 
-        Assert.Equal(4999, retry.CapacityOf([record]));
-        Assert.Equal(0, retry.CapacityOf([.. Enumerable.Repeat(record, 5000)]));
-        Assert.Equal(0, retry.CapacityOf([record with { SizeInBytes = 32 << 20 }]));
+        Assert.Equal(4999, retry.CapacityOf([record], long.MaxValue));
+        Assert.Equal(0, retry.CapacityOf([.. Enumerable.Repeat(record, 5000)], long.MaxValue));
+        Assert.Equal(0, retry.CapacityOf([record, record with { SizeInBytes = 32 << 20 }], long.MaxValue));
+        Assert.Equal(0, retry.CapacityOf([record, record with { SizeInBytes = 1000 }], bufferBytes: 1000));
+        Assert.Equal(4999, retry.CapacityOf([record with { SizeInBytes = 1000 }], bufferBytes: 1000));
         retry.OnUnfinished(readsAhead: false);
-        Assert.Equal(0, retry.CapacityOf([record]));
+        Assert.Equal(0, retry.CapacityOf([record], long.MaxValue));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using Barnabas.Client;
+using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Protocol;
 using Barnabas.Testing;
@@ -30,6 +31,34 @@ public sealed class RecordRouteTests
         Assert.Equal(0, (await clients.Writer.WriteAsync("orders", new(0, null, null, RecordForm.Text, null), null, [1], default)).Offset);
         Assert.Single((await clients.Search.CollectAsync(new() { Topic = "orders" }, null, default)).Records);
         Assert.DoesNotContain("billing", (await clients.Watch.GetViewAsync(default)).ReadersOf("orders"));
+    }
+
+    [Fact]
+    public async Task A_search_is_rejected_while_other_reads_occupy_the_memory_budget()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        var (properties, clock) = (
+            new Dictionary<string, string> { ["bootstrap.servers"] = broker.BootstrapServers },
+            new ManualTimeProvider(DateTimeOffset.UnixEpoch)
+        );
+        var environment = ClientEnvironment.ForProgram() with { Memory = new(1024 * 1024) };
+        await using var clients = new SessionClients(null, properties, environment);
+        await clients.Writer.WriteAsync("orders", new(0, null, null, RecordForm.Text, null), null, [1], default);
+        var query = new RecordQuery { Topic = "orders" };
+        var search = new RecordSearch(clients.Admin, ConsumerOptions.Parse(properties), environment with { Time = clock });
+
+        await foreach (var record in clients.Search.ReadAsync(query, await clients.Search.RequireRangesAsync(query, default), default))
+        {
+            var rejected = search.CollectAsync(query, null, default);
+            await Wait.UntilAsync(() =>
+            {
+                clock.Advance(TimeSpan.FromSeconds(10));
+                return rejected.IsCompleted;
+            });
+            Assert.Equal(ErrorCode.ThrottlingQuotaExceeded, (await Assert.ThrowsAsync<KafkaException>(() => rejected)).ErrorCode);
+        }
+
+        Assert.Single((await clients.Search.CollectAsync(query, null, default)).Records);
     }
 
     [Fact]

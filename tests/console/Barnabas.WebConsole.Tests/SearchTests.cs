@@ -9,13 +9,15 @@ namespace Barnabas.WebConsole.Tests;
 public sealed class SearchTests
 {
     [Theory]
-    [InlineData(SearchFrom.Newest)]
-    [InlineData(SearchFrom.Oldest)]
-    public void Paged_search_returns_each_record_once_and_in_order(object start)
+    [InlineData(SearchFrom.Newest, 7)]
+    [InlineData(SearchFrom.Oldest, 7)]
+    [InlineData(SearchFrom.Newest, 120)]
+    [InlineData(SearchFrom.Oldest, 120)]
+    public void Paged_search_returns_each_record_once_and_in_order(object start, int partitions)
     {
         var from = (SearchFrom)start;
         var random = new Random(TestContext.Current.Test!.UniqueID.GetHashCode(StringComparison.Ordinal));
-        var topic = Topic(random, partitions: 7, records: 2_000);
+        var topic = Topic(random, partitions, records: 2_000);
         var found = new List<RecordRow>();
         string? next = null;
         do
@@ -145,6 +147,19 @@ public sealed class SearchTests
             topic[partition].Add(new(new TopicPartition("t", partition), topic[partition].Count, null, [1], at / 3));
         }
         return topic;
+    }
+
+    [Fact]
+    public void A_step_covers_a_limited_number_of_partitions_that_can_fill_a_page()
+    {
+        Assert.Equal(30, CountFirstStep(records: 100));
+        Assert.Equal(1_000, CountFirstStep(records: 1));
+
+        static int CountFirstStep(long records)
+        {
+            var ranges = Enumerable.Range(0, 1_000).ToDictionary(partition => new TopicPartition("t", partition), _ => (0L, records));
+            return new Search(new RecordQuery { Topic = "t" }, new(ranges, [], 0)).NextStep(10_000).Count;
+        }
     }
 
     // Mirrors the loop that RecordSearch runs with a consumer.

@@ -1,3 +1,5 @@
+using Barnabas.Testing;
+
 namespace Barnabas.RestProxy.Tests;
 
 public sealed class LimitTests
@@ -22,6 +24,29 @@ public sealed class LimitTests
         Assert.All(await Task.WhenAll(requests), reply => Assert.True(reply.Status is 429 or 503, reply.Text));
         Assert.Contains(await Task.WhenAll(requests), reply => reply.Status == 503);
         proxy.Broker.Faults.DropsBytes = false;
+    }
+
+    [Theory]
+    [InlineData("avro", "{'type':'array','items':'int'}", "[0]")]
+    [InlineData("jsonschema", "{'type':'array'}", "[0]")]
+    [InlineData("protobuf", "message Wave { repeated int32 samples = 1; }", "{'samples':[0]}")]
+    public async Task A_request_that_exceeds_the_memory_budget_is_rejected_before_it_is_parsed(string format, string schema, string value)
+    {
+        await using var proxy = await TestProxy.StartAsync();
+        await using var registry = await TestSchemaRegistry.StartAsync(proxy.Broker);
+        proxy.SetMemoryBudget(2 << 20);
+        await proxy.RestartAsync($"schema.registry.url={registry.Url}");
+
+        Assert.Equal(413, (await PostAsync(samples: 30_000)).Status);
+        Assert.Equal(200, (await PostAsync(samples: 10_000)).Status);
+        Assert.Equal(413, (await proxy.PostAsync("/ingest/events", $$"""{"a":"{{new string('x', 900_000)}}"}""")).Status);
+
+        Task<Reply> PostAsync(int samples)
+        {
+            var record = value.Replace("0", string.Join(',', new int[samples]), StringComparison.Ordinal).Replace('\'', '"');
+            var body = $$"""{"value_schema":"{{schema.Replace("'", "\\\"", StringComparison.Ordinal)}}","records":[{"value":{{record}}}]}""";
+            return proxy.PostAsync("/topics/events", body, $"Content-Type: application/vnd.kafka.{format}.v2+json");
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
 using Barnabas.Client;
@@ -71,6 +72,13 @@ internal sealed class TestProxy : IAsyncDisposable
             },
             ClientEnvironment.ForProgram().Transport
         );
+    }
+
+    /// <summary>Sets the memory budget for the next restart. It is internal to the client.</summary>
+    public void SetMemoryBudget(long bytes)
+    {
+        var memory = typeof(ClientEnvironment).GetProperty("Memory", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        memory.SetValue(_environment, Activator.CreateInstance(memory.PropertyType, bytes));
     }
 
     public async Task CreateTopicAsync(string name, int partitions, params string[] settings)

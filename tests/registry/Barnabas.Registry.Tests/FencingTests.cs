@@ -121,7 +121,7 @@ public sealed class FencingTests
 
     private static Task<SchemaStore> OpenAsync(string servers, ClientEnvironment environment)
     {
-        var options = RegistryOptions.Parse(Properties($"kafkastore.bootstrap.servers={servers}"), environment.Time, NullLogger.Instance);
+        var options = RegistryOptions.Parse(Properties($"kafkastore.bootstrap.servers={servers}"), environment, NullLogger.Instance);
         return SchemaStore.OpenAsync(options.Store, new RegistryState("BACKWARD"), environment, CancellationToken.None);
     }
 }

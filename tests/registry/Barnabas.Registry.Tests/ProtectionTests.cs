@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Barnabas.Client;
 using Barnabas.Configuration;
 using Barnabas.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -127,6 +128,10 @@ public sealed class ProtectionTests : IDisposable
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, plainText.StatusCode);
     }
 
+    [Fact]
+    public void The_default_size_limit_is_a_sixth_of_the_heap_limit() =>
+        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Parse().Store.MaxBytes);
+
     [Theory]
     [InlineData("barnabas.schema.max.bytes=1000", "42209")]
     [InlineData("kafkastore.topic.config.max.message.bytes=1000", "42209")]
@@ -171,5 +176,9 @@ public sealed class ProtectionTests : IDisposable
     }
 
     private static RegistryOptions Parse(params string[] settings) =>
-        RegistryOptions.Parse(Properties(["kafkastore.bootstrap.servers=PLAINTEXT://localhost:9092", .. settings]), TimeProvider.System, NullLogger.Instance);
+        RegistryOptions.Parse(
+            Properties(["kafkastore.bootstrap.servers=PLAINTEXT://localhost:9092", .. settings]),
+            ClientEnvironment.ForProgram(),
+            NullLogger.Instance
+        );
 }

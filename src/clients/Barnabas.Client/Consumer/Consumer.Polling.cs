@@ -195,9 +195,23 @@ public sealed partial class Consumer<TKey, TValue>
     // Returns null if there are no records. Creates the list if none is given.
     private List<ConsumeResult<TKey, TValue>>? Drain(List<ConsumeResult<TKey, TValue>>? results, int maxRecords = int.MaxValue)
     {
-        var limit = Math.Min(_options.MaxPollRecords, maxRecords);
+        if (_loan?.TryBegin() == false)
+            return null;
+        var maxBytes = _options.MaxPollBytes;
+        var bytesLeft = maxBytes;
+        try
+        {
+            return Drain(results, Math.Min(_options.MaxPollRecords, maxRecords), ref bytesLeft);
+        }
+        finally
+        {
+            _loan?.End(maxBytes - bytesLeft);
+        }
+    }
+
+    private List<ConsumeResult<TKey, TValue>>? Drain(List<ConsumeResult<TKey, TValue>>? results, int limit, ref long bytesLeft)
+    {
         var count = 0;
-        var bytesLeft = _options.MaxPollBytes;
         while (count < limit && bytesLeft > 0 && _reader.Take() is { } fetched)
         {
             var isDone = false;
@@ -233,7 +247,7 @@ public sealed partial class Consumer<TKey, TValue>
                 // Advance once for all records, because the lock is shared with the fetcher.
                 if (isRead && !isDone)
                     _reader.Advance(fetched);
-                Release(fetched, isDone);
+                Release(fetched, isDone, isBorrowed: _loan is not null);
             }
         }
 
@@ -250,7 +264,9 @@ public sealed partial class Consumer<TKey, TValue>
         Release(fetched, isDone);
     }
 
-    private void Release(FetchedPartition fetched, bool isDone)
+    private void Release(FetchedPartition fetched, bool isDone) => Release(fetched, isDone, isBorrowed: false);
+
+    private void Release(FetchedPartition fetched, bool isDone, bool isBorrowed)
     {
         if (isDone)
             _reader.Advance(fetched);
@@ -260,7 +276,7 @@ public sealed partial class Consumer<TKey, TValue>
         }
         else
         {
-            _fetcher.Requeue(fetched);
+            _fetcher.Requeue(fetched, isBorrowed);
         }
     }
 }

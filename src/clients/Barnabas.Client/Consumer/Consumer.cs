@@ -34,6 +34,7 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
     private readonly ConsumerOptions _options;
     private readonly RecordReader<TKey, TValue> _reader;
     private readonly Fetcher _fetcher;
+    private readonly PollLoan? _loan;
     private readonly OffsetLookup _lookup;
     private readonly PositionUpdater _positions;
     private readonly IGroupMembership? _membership;
@@ -79,6 +80,8 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
             : options.GroupProtocol == GroupProtocol.Consumer ? new ConsumerGroupMembership(_context)
             : new GroupMembership(_context);
         _fetcher = new Fetcher(_context);
+        if (options.Share is { } share)
+            share.Borrower = _loan = new PollLoan(_context, _fetcher, share);
         _reader = new(_context, _fetcher, keyDeserializer, valueDeserializer);
         _lookup = new OffsetLookup(_context);
         _positions = new PositionUpdater(

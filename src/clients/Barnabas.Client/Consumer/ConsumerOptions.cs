@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Barnabas.Client.Consumer.Sharing;
+using Barnabas.Client.Memory;
 using Barnabas.Client.Options;
 using Barnabas.Configuration;
 using Microsoft.Extensions.Configuration;
@@ -10,6 +11,10 @@ namespace Barnabas.Client.Consumer;
 /// <summary>Options for a <see cref="Consumer{TKey, TValue}"/>. The defaults match Kafka's.</summary>
 public sealed record ConsumerOptions : ClientOptions
 {
+    private const int DefaultFetchMaxBytes = 50 * 1024 * 1024;
+    private const int DefaultPartitionFetchBytes = 1024 * 1024;
+    private const int MinFetchMemoryBytes = 128 * 1024;
+
     private const string SectionName = "Consumer";
 
     // Properties that Kafka rejects because they do not apply to the selected group protocol.
@@ -137,13 +142,13 @@ public sealed record ConsumerOptions : ClientOptions
     /// <c>fetch.max.bytes</c>: limits three sizes: one fetch response, the buffered responses per broker, and the decompressed records that one poll returns.
     /// For a poll, the limit is at least 1 MiB, and the last record may take the total above the limit.
     /// </summary>
-    public int FetchMaxBytes { get; init; } = 50 * 1024 * 1024;
+    public int FetchMaxBytes { get; init; } = DefaultFetchMaxBytes;
 
     /// <summary><c>fetch.max.wait.ms</c>.</summary>
     public TimeSpan FetchMaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary><c>max.partition.fetch.bytes</c>: the maximum bytes per partition in a fetch. A larger batch is still returned in full.</summary>
-    public int MaxPartitionFetchBytes { get; init; } = 1024 * 1024;
+    public int MaxPartitionFetchBytes { get; init; } = DefaultPartitionFetchBytes;
 
     /// <summary><c>isolation.level</c>.</summary>
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadUncommitted;
@@ -173,12 +178,19 @@ public sealed record ConsumerOptions : ClientOptions
     public bool StopOnDeserializationError { get; init; }
 
     /// <summary>The decompressed size at which a poll ends.</summary>
-    internal long MaxPollBytes => Math.Min(Math.Max(FetchMaxBytes, 1024 * 1024), FetchMemoryBytes / 4);
+    internal long MaxPollBytes => Math.Min(Math.Max(FetchMaxBytes, 1024 * 1024), FetchMemoryBytes / (Share is null ? 4 : 8));
 
     /// <summary>
     /// The memory for fetch responses, in flight and buffered, also of paused partitions. It is exceeded only because a broker always returns a whole batch.
     /// </summary>
-    internal long FetchMemoryBytes { get; init; } = long.MaxValue;
+    internal long FetchMemoryBytes
+    {
+        get => Share is null ? field : Math.Max(field, Share.Bytes / 2);
+        init;
+    } = long.MaxValue;
+
+    /// <summary>The task's share of the memory budget, half of which raises <see cref="FetchMemoryBytes"/>. Only one consumer may use it.</summary>
+    internal MemoryShare? Share { get; private init; }
 
     /// <summary>Whether fetch responses fit the arrays of <see cref="Protocol.Buffers.ByteArrayPool"/>, which does not retain one for each thread.</summary>
     internal bool HasSmallFetches { get; init; }
@@ -231,4 +243,26 @@ public sealed record ConsumerOptions : ClientOptions
 
     private protected override void CorrectBinding(IConfigurationSection child) =>
         BinderCorrection.Apply(this, child, SectionName, SectionReader.NamesOf(ConfigDefinitions.Consumer, OwnKeys));
+
+    /// <summary>The fetch memory that the sizes need which differ from their defaults. A memory budget lowers only the defaults.</summary>
+    internal long RequestedFetchMemoryBytes(int defaultFetchMaxBytes = DefaultFetchMaxBytes) =>
+        2L
+        * Math.Max(
+            FetchMinBytes,
+            Math.Max(
+                FetchMaxBytes == defaultFetchMaxBytes ? 0 : FetchMaxBytes,
+                MaxPartitionFetchBytes == DefaultPartitionFetchBytes ? 0 : MaxPartitionFetchBytes
+            )
+        );
+
+    /// <summary>Returns options whose default sizes follow a share of the memory budget.</summary>
+    internal ConsumerOptions Within(MemoryShare share, int defaultFetchMaxBytes) =>
+        this with
+        {
+            Share = share,
+            FetchMemoryBytes = Math.Max(MinFetchMemoryBytes, RequestedFetchMemoryBytes(defaultFetchMaxBytes)),
+        };
+
+    /// <summary>Returns options whose default sizes fit a fixed amount of memory.</summary>
+    internal ConsumerOptions Within(long fetchMemoryBytes) => this with { FetchMemoryBytes = Math.Max(fetchMemoryBytes, RequestedFetchMemoryBytes()) };
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Memory;
 using Barnabas.Configuration;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Buffers;
@@ -26,7 +27,12 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
         ClientId = options.ClientId,
         RequestTimeout = options.RequestTimeout,
         // Fetch responses are usually larger than the arrays that ByteArrayPool retains, and the shared pool trims itself automatically.
-        Frames = options is ConsumerOptions { HasSmallFetches: false } ? ArrayPool<byte>.Shared : ByteArrayPool.Instance,
+        Frames = options switch
+        {
+            ConsumerOptions { FetchMemoryBytes: < long.MaxValue } => FramePool.Instance,
+            ConsumerOptions { HasSmallFetches: false } => ArrayPool<byte>.Shared,
+            _ => ByteArrayPool.Instance,
+        },
     };
 
     private readonly ITransport _transport = TransportOf(options, environment.Transport);

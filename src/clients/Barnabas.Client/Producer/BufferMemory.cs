@@ -1,7 +1,11 @@
+using Barnabas.Client.Memory;
+
 namespace Barnabas.Client.Producer;
 
 /// <summary>Tracks <c>buffer.memory</c>. Waiters are served in FIFO order, so a small reservation cannot overtake a larger one. Thread-safe.</summary>
-internal sealed class BufferMemory(long totalBytes)
+/// <param name="totalBytes">The limit.</param>
+/// <param name="share">Lowers the limit to half of its size, but always leaves space for one batch.</param>
+internal sealed class BufferMemory(long totalBytes, MemoryShare? share = null)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _waiters = [];
@@ -33,7 +37,7 @@ internal sealed class BufferMemory(long totalBytes)
     {
         lock (_gate)
         {
-            if (_waiters.Count > 0 || _availableBytes < bytes || _closed is not null)
+            if (_waiters.Count > 0 || !Fits(bytes) || _closed is not null)
                 return false;
             _availableBytes -= bytes;
             return true;
@@ -47,7 +51,7 @@ internal sealed class BufferMemory(long totalBytes)
         {
             if (_closed is not null)
                 throw _closed;
-            if (_waiters.Count == 0 && _availableBytes >= bytes)
+            if (_waiters.Count == 0 && Fits(bytes))
             {
                 _availableBytes -= bytes;
                 return;
@@ -99,9 +103,12 @@ internal sealed class BufferMemory(long totalBytes)
         }
     }
 
+    private bool Fits(int bytes) =>
+        bytes <= _availableBytes && (share is null || _availableBytes == TotalBytes || TotalBytes - _availableBytes + bytes <= share.Bytes / 2);
+
     private void Serve()
     {
-        while (_waiters.First is { } first && first.Value.Bytes <= _availableBytes)
+        while (_waiters.First is { } first && Fits(first.Value.Bytes))
         {
             _waiters.RemoveFirst();
             if (first.Value.Completion.TrySetResult())

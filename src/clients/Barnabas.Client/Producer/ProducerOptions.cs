@@ -137,6 +137,12 @@ public sealed record ProducerOptions : ClientOptions
     /// <summary>Whether a batch with invalid records is split and retried, so that only those fail. By default the whole batch fails, as in Java.</summary>
     internal bool IsolatesInvalidRecords { get; init; }
 
+    /// <summary>The task's share of the memory budget, which lowers <see cref="BufferMemoryBytes"/>.</summary>
+    internal Memory.MemoryShare? Share { get; init; }
+
+    /// <summary>Whether a small <see cref="Share"/> also lowers <see cref="BatchSizeBytes"/>.</summary>
+    internal bool ScalesBatchSize { get; init; }
+
     /// <summary>Whether queued records fail when their partition is deleted. By default they wait for the delivery timeout, as in Java.</summary>
     internal bool FailsDeletedPartitions { get; init; }
 

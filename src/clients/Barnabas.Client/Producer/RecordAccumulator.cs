@@ -9,6 +9,10 @@ namespace Barnabas.Client.Producer;
 /// <summary>Holds a producer's batches from the first append until their results are reported. Thread-safe.</summary>
 internal sealed class RecordAccumulator(ProducerOptions options, Random random, ILogger logger)
 {
+    // Each partition's open batch takes its full size, so a small share needs small batches.
+    private const int BatchesPerShare = 256;
+    private const int MinScaledBatchBytes = 4 * 1024;
+
     private readonly ConcurrentDictionary<string, TopicQueues> _topics = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<PartitionQueue> _activated = new();
     private readonly ConcurrentDictionary<CompressionType, ICompressionCodec> _codecs = new();
@@ -17,12 +21,16 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random, 
     private int _flushes;
     private volatile bool _isClosed;
 
-    public BufferMemory Memory { get; } = new(options.BufferMemoryBytes);
+    public BufferMemory Memory { get; } = new(options.BufferMemoryBytes, options.Share);
 
     public DeliveryCallbacks Callbacks => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Memory, logger));
 
     /// <summary>The target batch size. With <c>batch.size=0</c>, each batch holds one record.</summary>
-    public int BatchBytes { get; } = (int)Math.Max(1, Math.Min(options.BatchSizeBytes, options.BufferMemoryBytes));
+    public int BatchBytes
+    {
+        get =>
+            options is { Share: { } share, ScalesBatchSize: true } ? (int)Math.Min(field, Math.Max(MinScaledBatchBytes, share.Bytes / BatchesPerShare)) : field;
+    } = (int)Math.Max(1, Math.Min(options.BatchSizeBytes, options.BufferMemoryBytes));
 
     public RecordBatchOptions BatchOptions { get; } =
         new()

@@ -33,7 +33,7 @@ internal sealed class KafkaLogReader(
     private static readonly TimeSpan MaxLookupTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan MinRescanInterval = TimeSpan.FromSeconds(10);
 
-    private readonly Consumer<byte[]?, byte[]?> _consumer = new(options.Consumer, Deserializers.ByteArray, Deserializers.ByteArray, environment);
+    private readonly Consumer<byte[]?, byte[]?> _consumer = CreateConsumer(options, environment);
     private readonly LogProgress _progress = new(environment.Time);
     private readonly CancellationTokenSource _stopping = new();
     private readonly TopicChanges _changes = new(options, environment.Time);
@@ -100,6 +100,9 @@ internal sealed class KafkaLogReader(
         // Closing a fetch session on an unresponsive broker can last until the request timeout, so let it finish in the background.
         await _consumer.DisposeAsync().AsTask().WaitAsync(CloseWait, environment.Time).Ended();
     }
+
+    private static Consumer<byte[]?, byte[]?> CreateConsumer(StoreTopic options, ClientEnvironment environment) =>
+        new(options.Consumer.Within(environment.Memory.Bytes / 16), Deserializers.ByteArray, Deserializers.ByteArray, environment);
 
     private async Task ReadUpToAsync(IsolationLevel end, CancellationToken cancellationToken)
     {
@@ -251,7 +254,7 @@ internal sealed class KafkaLogReader(
     {
         var startedAt = environment.Time.GetUtcNow();
         var missing = _keys.CopyLiveKeys();
-        await using var consumer = new Consumer<byte[]?, byte[]?>(options.Consumer, Deserializers.ByteArray, Deserializers.ByteArray, environment);
+        await using var consumer = CreateConsumer(options, environment);
         var positions = Rewind(consumer);
 
         // The second pass finds keys that were rewritten and compacted during the first.

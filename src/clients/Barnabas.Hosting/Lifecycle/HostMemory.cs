@@ -1,4 +1,5 @@
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Memory;
 using Barnabas.Client.Producer;
 
 namespace Barnabas.Hosting.Lifecycle;
@@ -15,7 +16,6 @@ internal sealed class HostMemory(long budgetBytes, int shares)
 {
     private const long MinShareBytes = 512 * 1024;
 
-    private static readonly ConsumerOptions ConsumerDefaults = new() { BootstrapServers = [] };
     private static readonly ProducerOptions ProducerDefaults = new() { BootstrapServers = [] };
 
     public long ShareBytes { get; } = Math.Max(MinShareBytes, budgetBytes / Math.Max(1, shares));
@@ -23,18 +23,11 @@ internal sealed class HostMemory(long budgetBytes, int shares)
     public static HostMemory Create(BarnabasHostOptions options, int shares)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MemoryBudgetBytes ?? 1, nameof(options.MemoryBudgetBytes));
-        return new(options.MemoryBudgetBytes ?? (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4), shares);
+        return new(options.MemoryBudgetBytes ?? (MemoryBudget.HeapBytes / 4), shares);
     }
 
     /// <summary>Limits the fetch buffers to half of a share. The other half is for the records that were polled.</summary>
-    public ConsumerOptions Limit(ConsumerOptions options)
-    {
-        var requested = Math.Max(
-            options.FetchMaxBytes == ConsumerDefaults.FetchMaxBytes ? 0 : options.FetchMaxBytes,
-            options.MaxPartitionFetchBytes == ConsumerDefaults.MaxPartitionFetchBytes ? 0 : options.MaxPartitionFetchBytes
-        );
-        return options with { FetchMemoryBytes = Math.Max(ShareBytes / 2, 2L * Math.Max(requested, options.FetchMinBytes)) };
-    }
+    public ConsumerOptions Limit(ConsumerOptions options) => options.Within(ShareBytes / 2);
 
     /// <summary>Limits the buffered records. A poll can add an eighth of a share to them.</summary>
     public HandlerOptions Limit(HandlerOptions options) =>

@@ -12,6 +12,8 @@ namespace Barnabas.Connect.Converters;
 /// <summary>Kafka Connect's JsonConverter: <c>{"schema":…,"payload":…}</c>, or plain JSON with <c>schemas.enable=false</c>.</summary>
 public sealed class JsonConverter : IConverter, IHeaderConverter
 {
+    private const int MaxRetainedBytes = 256 * 1024;
+
     private readonly JsonText _json = new();
     private readonly Dictionary<Schema, byte[]> _written = [];
     private readonly Dictionary<string, Schema?> _read = [];
@@ -77,7 +79,9 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
             _values.Write(_json, schema, value);
         }
 
-        return _json.Written.ToArray();
+        var bytes = _json.Written.ToArray();
+        _json.Trim(MaxRetainedBytes);
+        return bytes;
     }
 
     /// <inheritdoc/>

@@ -16,8 +16,9 @@ namespace Barnabas.Connect.Json;
 public sealed class JsonText
 {
     private const int MaxNumberLength = 32;
+    private const int InitialBytes = 512;
 
-    private byte[] _buffer = new byte[512];
+    private byte[] _buffer = new byte[InitialBytes];
     private int _length;
     private bool _needsComma;
 
@@ -29,6 +30,14 @@ public sealed class JsonText
     {
         _length = 0;
         _needsComma = false;
+    }
+
+    /// <summary>Discards the text, and releases the buffer if it has grown above a size.</summary>
+    public void Trim(long maxBytes)
+    {
+        Reset();
+        if (_buffer.Length > maxBytes)
+            _buffer = new byte[InitialBytes];
     }
 
     /// <summary>Starts an object.</summary>

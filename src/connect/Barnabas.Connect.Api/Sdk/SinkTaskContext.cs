@@ -94,6 +94,10 @@ public sealed class SinkTaskContext
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
 
+    /// <summary>The task's share of the worker's memory budget.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public TaskMemory Memory { get; init; } = TaskMemory.Unlimited;
+
     /// <summary>The task's logger.</summary>
     public required ILogger Logger { get; init; }
 

@@ -67,12 +67,13 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     }
 
     /// <summary>Whether the task must call <see cref="SettleAsync"/> before it polls again: a report has failed, or too many are pending.</summary>
-    public bool MustWait()
+    public bool MustWait(long bufferBytes)
     {
+        var maxBytes = Math.Min(MaxPendingBytes, bufferBytes);
         lock (_gate)
         {
             _reports.RemoveAll(report => report.Stored.IsCompletedSuccessfully);
-            return _reports.Count > 0 && (_reports.Exists(report => report.Stored.IsCompleted) || _reports.Sum(report => report.Bytes) > MaxPendingBytes);
+            return _reports.Count > 0 && (_reports.Exists(report => report.Stored.IsCompleted) || _reports.Sum(report => report.Bytes) > maxBytes);
         }
     }
 

@@ -348,6 +348,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             TaskNumber = Id.Task,
             Offsets = new OffsetReader(Id.Connector, Offsets!, Waits.ReadStalled, Time, Stopping),
             Time = Time,
+            Memory = Memory,
             Logger = Logger,
             Transactions = Transactions,
             IsExactlyOnce = Setup.Producer.Options.TransactionalId is not null,

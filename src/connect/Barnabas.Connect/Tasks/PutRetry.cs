@@ -25,10 +25,11 @@ internal sealed class PutRetry(TimeProvider time)
 
     public void OnRecords() => _hasNewRecords = true;
 
-    /// <summary>The number of records that the next poll may add to the batch.</summary>
-    public int CapacityOf(IReadOnlyList<SinkRecord> batch) =>
+    /// <summary>The number of records that the next poll may add to the batch. Even a record above the limit can be followed by another.</summary>
+    public int CapacityOf(IReadOnlyList<SinkRecord> batch, long bufferBytes) =>
         !IsPending ? int.MaxValue
-        : _readsAhead && batch.Sum(record => (long)record.SizeInBytes) < MaxBytes ? Math.Max(0, MaxRecords - batch.Count)
+        : _readsAhead && (batch.Count <= 1 || batch.Sum(record => (long)record.SizeInBytes) < Math.Min(MaxBytes, bufferBytes))
+            ? Math.Max(0, MaxRecords - batch.Count)
         : 0;
 
     /// <summary>The time until the next put; zero or negative if it is due.</summary>

@@ -14,6 +14,9 @@ internal sealed class SubmittedBatches(long maxBytes, Action progressed)
     /// <summary>The limit on uncommitted offsets.</summary>
     public const int MaxOffsets = 100_000;
 
+    // The objects that track an unacknowledged record.
+    private const int RecordOverheadBytes = 256;
+
     private readonly Lock _gate = new();
 
     // The first node holds the committable offsets. Adjacent complete polls are merged, so one stalled poll does not make the list grow.
@@ -41,6 +44,9 @@ internal sealed class SubmittedBatches(long maxBytes, Action progressed)
 
     /// <summary>The number of uncommitted offsets.</summary>
     public int OffsetCount => Volatile.Read(ref _offsets);
+
+    /// <summary>The approximate memory of the unacknowledged polls.</summary>
+    public long MemoryBytes => Volatile.Read(ref _bytes) + (Volatile.Read(ref _records) * RecordOverheadBytes);
 
     /// <summary>Adds a poll with at least one record. It cannot complete before <see cref="Seal"/>.</summary>
     public Batch Begin(int records)

@@ -146,7 +146,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             await PollAsync(isPaused);
             if (!_retry.IsPending || (!isPaused && UntilRetry <= TimeSpan.Zero))
                 await PutAsync();
-            if (_failures.MustWait())
+            if (_failures.MustWait(Memory.BufferBytes))
                 await AwaitReportsAsync(Stopping);
             await CommitPeriodicallyAsync(_context.IsCommitRequested || Time.GetElapsedTime(_preCommittedAt) >= _setup.FlushInterval);
             _problems.Update(_committer.Problem);
@@ -205,6 +205,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             IsInput = topic => _setup.TopicPattern?.IsMatch(topic) ?? _setup.Topics.Contains(topic),
             CapturingConnectors = CapturingConnectors,
             Time = Time,
+            Memory = Memory,
             Logger = Logger,
             WaitsFor = Waits.SetPluginReason,
             ClientEnvironment = Services?.Clients,
@@ -233,7 +234,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
 
     private async ValueTask PollAsync(bool isPaused)
     {
-        var capacity = _retry.CapacityOf(_batch.Records);
+        var capacity = _retry.CapacityOf(_batch.Records, Memory.BufferBytes);
         _partitions.PausesAll = isPaused || capacity == 0;
         _partitions.ApplySeeks();
         _partitions.ApplyPauses();
@@ -292,6 +293,9 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private async ValueTask PutAsync()
     {
         ThrowIfStopping();
+
+        // The loan of the poll has ended, and after an outage many tasks retry at the same time.
+        using var loan = _retry.IsPending ? await Memory.Share.BorrowAsync(_batch.Records.Sum(static record => (long)record.SizeInBytes), Stopping) : null;
         _problems.PutStarted();
         var count = Math.Max(_batch.Records.Count, _lastPoll.Count);
         (_context.IsPutIncomplete, _context.IsReadAheadRequested) = (false, false);

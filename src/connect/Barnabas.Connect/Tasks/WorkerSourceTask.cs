@@ -54,7 +54,9 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     // A start offset is committable only after the records before it.
     private bool MustDrain => WantsRecordCommits || _hasPendingStartOffset || (WantsCommits && _committer!.HasCommitted);
 
-    private bool AwaitsRecords => _batches.HasTooManyRecords || (MustDrain && !_batches.IsDrained);
+    private bool AwaitsRecords => _batches.HasTooManyRecords || IsShareFull || (MustDrain && !_batches.IsDrained);
+
+    private bool IsShareFull => Setup.Producer.Options.Share is { } share && _batches.MemoryBytes > share.Bytes / 2;
 
     private bool AwaitsCommit => _batches.OffsetCount >= SubmittedBatches.MaxOffsets;
 

@@ -72,6 +72,9 @@ public abstract class WorkerTask
     /// <summary>The services for the plugin's context; null if the task was created without a worker. Set before <see cref="Start"/>.</summary>
     internal PluginServices? Services { get; set; }
 
+    /// <summary>The task's share of the memory budget, for the plugin's context.</summary>
+    private protected TaskMemory Memory => field ??= Services is { Memory: { } share } services ? new(share, services.Clients.Memory) : TaskMemory.Unlimited;
+
     /// <summary>The task's record counts.</summary>
     internal RecordLedger Records { get; }
 

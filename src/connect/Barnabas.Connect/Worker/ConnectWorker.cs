@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
+using Barnabas.Client.Memory;
 using Barnabas.Configuration;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Plugins;
@@ -197,8 +198,30 @@ public sealed class ConnectWorker : IAsyncDisposable
         TaskPreflight? preflight
     )
     {
+        var memory = _environment.Memory.Join(_environment.Time);
+        try
+        {
+            return CreateTask(id, secrets, configs, mask, listener, preflight, memory);
+        }
+        catch
+        {
+            memory.Dispose();
+            throw;
+        }
+    }
+
+    private WorkerTask CreateTask(
+        ConnectorTaskId id,
+        ConnectorSecrets secrets,
+        IReadOnlyDictionary<string, string> configs,
+        SecretMask mask,
+        ITaskListener listener,
+        TaskPreflight? preflight,
+        MemoryShare memory
+    )
+    {
         var plugin = Plugin(secrets.Resolved);
-        var clients = new ConnectorClients(secrets.Resolved, _clientSettings, MaskingLoggerFactory.Wrap(_environment, mask));
+        var clients = new ConnectorClients(secrets.Resolved, _clientSettings, MaskingLoggerFactory.Wrap(_environment, mask)) { Memory = memory };
         var logger = clients.Environment.LoggerFactory.CreateLogger(plugin.ClassName);
         listener = new MaskingTaskListener(listener, mask);
         var inner = plugin.Create().NewTask();
@@ -212,7 +235,7 @@ public sealed class ConnectWorker : IAsyncDisposable
             WorkerLogMessages.CredentialsRedirected(logger, id.Connector, redirection);
         task.Records.Mask = mask;
         task.VerifyAccess = clients.VerifyAccessAsync;
-        task.Services = PluginServices.Create(clients.Environment, id.Connector, id.Task, Flow);
+        task.Services = PluginServices.Create(clients.Environment, id.Connector, id.Task, Flow) with { Memory = memory };
         return task;
     }
 

@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Memory;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Configuration;
@@ -24,18 +25,23 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
 {
     private const string ServersOverride = "override.bootstrap.servers";
     private const string MaxInFlight = "max.in.flight.requests.per.connection";
+    private const int BatchBytes = 128 * 1024;
+    private const int FetchBytes = 8 * 1024 * 1024;
 
     // With one request in flight, large batches spread the cost of a request over more records.
     // A sink that commits after each put commits more records at once.
     // fetch.max.bytes also limits the decompressed bytes of one poll, and therefore of one put.
-    private static readonly Dictionary<string, string> ProducerDefaults = new() { ["batch.size"] = "131072" };
-    private static readonly Dictionary<string, string> ConsumerDefaults = new() { ["max.poll.records"] = "3000", ["fetch.max.bytes"] = "8388608" };
+    private static readonly Dictionary<string, string> ProducerDefaults = new() { ["batch.size"] = $"{BatchBytes}" };
+    private static readonly Dictionary<string, string> ConsumerDefaults = new() { ["max.poll.records"] = "3000", ["fetch.max.bytes"] = $"{FetchBytes}" };
     private static readonly string[] Prefixes = [Producer, Consumer, Admin];
 
     private readonly List<ClientSettings> _withoutCertificate = [];
     private readonly HashSet<string> _redirections = [];
 
     public ClientEnvironment Environment => environment;
+
+    /// <summary>The task's share of the memory budget; null for the clients of a request.</summary>
+    public MemoryShare? Memory { get; init; }
 
     /// <summary>The <see cref="ClientSettings.Redirection"/> of each client that has been created so far.</summary>
     public IReadOnlySet<string> Redirections => _redirections;
@@ -92,6 +98,8 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
             AcceptsAnyRecordSize = copiesRecords && !values.ContainsKey("max.request.size"),
             KeepsCompression = copiesRecords && !values.ContainsKey("compression.type"),
             SendsOneBatchPerPartition = !values.ContainsKey(MaxInFlight),
+            Share = values.ContainsKey("buffer.memory") ? null : Memory,
+            ScalesBatchSize = values["batch.size"] == ProducerDefaults["batch.size"],
         };
         return new Producer<byte[]?, byte[]?>(options, Serializers.ByteArray, Serializers.ByteArray, environment);
     }
@@ -104,7 +112,8 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
 
         // Only the task knows which records the sink has written.
         values["enable.auto.commit"] = "false";
-        return ConsumerOptions.Parse(values);
+        var options = ConsumerOptions.Parse(values);
+        return Memory is null ? options : options.Within(Memory, FetchBytes);
     }
 
     public AdminClientOptions AdminOptionsOf(string clientId) => AdminClientOptions.Parse(Use(AdminSettings(clientId)));

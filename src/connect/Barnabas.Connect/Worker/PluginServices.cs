@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
+using Barnabas.Client.Memory;
 using Barnabas.Connect.Sdk;
 
 namespace Barnabas.Connect.Worker;
@@ -9,6 +10,9 @@ namespace Barnabas.Connect.Worker;
 /// <param name="Metrics">The meter for the plugin's own instruments.</param>
 internal sealed record PluginServices(ClientEnvironment Clients, Meter Metrics) : IDisposable
 {
+    /// <summary>A task's share of the memory budget; null for a connector.</summary>
+    public MemoryShare? Memory { get; init; }
+
     /// <summary>Creates the services of a connector, or of one of its tasks.</summary>
     public static PluginServices Create(ClientEnvironment environment, string connector, int? task, string? flow = null)
     {
@@ -22,5 +26,9 @@ internal sealed record PluginServices(ClientEnvironment Clients, Meter Metrics) 
         return new PluginServices(environment with { Security = null, Authenticator = null }, new Meter(PluginMeter.Name, null, tags));
     }
 
-    public void Dispose() => Metrics.Dispose();
+    public void Dispose()
+    {
+        Metrics.Dispose();
+        Memory?.Dispose();
+    }
 }

@@ -43,6 +43,7 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
         var output = new CaptureOutput(config, context.Offsets, _batches.Writer, context.Time, context.TaskNumber)
         {
             MaxBatchRecords = Math.Min(config.Values.GetInt("max.batch.size"), context.IsExactlyOnce ? int.MaxValue : SmallBatchRecords),
+            Memory = context.Memory,
             Router = context.Truncations,
         };
         await output.LoadAsync(cancellationToken);

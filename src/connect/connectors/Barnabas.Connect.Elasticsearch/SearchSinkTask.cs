@@ -90,6 +90,7 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
         List<Change> changes = [];
         while (next < records.Count && !(_config.Truncates && IsTruncation(records[next])) && TryConvert(records[next], changes))
             next++;
+        _converter!.Trim(_context.Memory.BufferBytes);
         return changes;
     }
 

@@ -16,6 +16,7 @@ public sealed class FileStreamSourceTask : SourceTask
 
     private readonly LineSplitter _lines = new();
     private TimeProvider _time = TimeProvider.System;
+    private TaskMemory _memory = TaskMemory.Unlimited;
     private string? _file;
     private string _topic = "";
     private int _batch;
@@ -37,6 +38,7 @@ public sealed class FileStreamSourceTask : SourceTask
     {
         var values = FileStreamSourceConnector.Definition.Parse(configs);
         _time = context.Time;
+        _memory = context.Memory;
         _file = values.FindString(FileStreamSourceConnector.FileKey);
         _topic = values.GetString(FileStreamSourceConnector.TopicKey);
         _batch = values.GetInt(FileStreamSourceConnector.BatchKey);
@@ -60,14 +62,19 @@ public sealed class FileStreamSourceTask : SourceTask
     public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
     {
         var records = new List<SourceRecord>();
-        while (records.Count < _batch)
+        for (var bytesLeft = _memory.PollBytes; records.Count < _batch && bytesLeft > 0; )
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (_lines.TryTake(_isQuiet, out var line, out var endLength, out var bytes))
+            {
                 Add(records, line.Span, endLength, bytes, _follower?.Current?.Mark);
-            else if (_lines.HeldBytes > MaxLineBytes)
+                bytesLeft -= bytes;
+                continue;
+            }
+
+            if (_lines.HeldBytes > MaxLineBytes)
                 throw TooLong();
-            else if (!(_pipe is null ? ReadFile(records) : await ReadPipeAsync(records, cancellationToken)))
+            if (!(_pipe is null ? ReadFile(records) : await ReadPipeAsync(records, cancellationToken)))
                 break;
         }
 

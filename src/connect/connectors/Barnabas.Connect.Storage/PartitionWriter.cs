@@ -441,10 +441,16 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             {
                 foreach (var file in files)
                 {
-                    var isInMemory = file.Rows.Length <= MaxInMemoryFileBytes || (services.Limit.IsMemoryOnly && !file.Rows.IsSpilled);
+                    var isSmall =
+                        file.Rows.Length <= Math.Min(MaxInMemoryFileBytes, services.Context.Memory.BufferBytes / StorageSinkTask.MaxConcurrentPartitions);
+                    using var memory = isSmall
+                        ? null
+                        : await services.Context.Memory.ClaimAsync(services.Format.EstimateWriteBytes(file.Rows.Length), cancellationToken);
+                    var isInMemory = isSmall || (services.Limit.IsMemoryOnly && !file.Rows.IsSpilled);
                     contents.Add(isInMemory ? new MemoryStream() : SpillFile.CreateTemporary(_config.SpillDirectory));
                     var output = isInMemory ? contents[^1] : new BufferedStream(contents[^1]);
                     services.Format.Write(file, output, cancellationToken);
+                    memory?.Dispose();
                     await output.FlushAsync(cancellationToken);
                     contents[^1].Position = 0;
                 }

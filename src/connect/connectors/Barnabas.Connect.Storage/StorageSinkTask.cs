@@ -22,7 +22,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     // These limit the bookkeeping per open file and the size of a commit entry.
     private const int MaxOpenFiles = 10_000;
     private const int MinSpilledChunkLimit = 65_536;
-    private const int MaxConcurrentPartitions = 32;
+    public const int MaxConcurrentPartitions = 32;
 
     // Shorter than the default of task.shutdown.graceful.timeout.ms.
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
@@ -41,8 +41,8 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     private bool IsFull =>
         Usage.Files >= MaxOpenFiles
         || Usage.RowBytes >= _services.Limit.Bytes
-        || Usage.MemoryBytes > _services.Config.MemoryBytes
-        || Usage.SpilledChunks >= Math.Max(MinSpilledChunkLimit, _services.Config.MemoryBytes / 32);
+        || Usage.MemoryBytes > _services.MemoryBytes
+        || Usage.SpilledChunks >= Math.Max(MinSpilledChunkLimit, _services.MemoryBytes / 32);
 
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
@@ -94,6 +94,9 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         }
         finally
         {
+            // Also after an empty put, because the share shrinks when other tasks start.
+            SpillIfFull();
+            _services.Format.Trim(_services.Context.Memory.BufferBytes / 2);
             _services.Metrics.BufferedBytes.Record(Usage.RowBytes);
         }
     }
@@ -196,8 +199,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
 
     private bool HasCapacity()
     {
-        if (Usage.MemoryBytes > _services.Config.MemoryBytes && !_services.Limit.IsMemoryOnly)
-            Spill();
+        SpillIfFull();
         return !IsFull;
     }
 
@@ -231,8 +233,10 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     }
 
     // After a failure, the rows remain in memory, and a commit releases them.
-    private void Spill()
+    private void SpillIfFull()
     {
+        if (Usage.MemoryBytes <= _services.MemoryBytes || _services.Limit.IsMemoryOnly)
+            return;
         try
         {
             foreach (var writer in _writers.Values.Where(writer => !writer.IsCommitting))

@@ -21,4 +21,7 @@ internal sealed record TaskServices(
 )
 {
     public StorageMetrics Metrics { get; } = new(Context.Metrics);
+
+    /// <summary>The memory for the rows of open files. Unless <c>buffer.memory.bytes</c> is set, it follows the task's share.</summary>
+    public long MemoryBytes => Config.IsMemorySet ? Config.MemoryBytes : Math.Min(Config.MemoryBytes, Context.Memory.BufferBytes);
 }

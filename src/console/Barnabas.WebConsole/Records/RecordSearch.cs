@@ -11,14 +11,22 @@ namespace Barnabas.WebConsole.Records;
 
 /// <summary>
 /// Searches all partitions of a topic together, forwards or backwards, until it has the requested number of records. Its memory does not depend on the topic's
-/// size. The methods throw <see cref="KafkaException"/> if the cluster is unreachable or rejects a request. Thread-safe.
+/// size. The methods throw <see cref="KafkaException"/> if the cluster is unreachable or rejects a request, or if other reads occupy the memory budget.
+/// Thread-safe.
 /// </summary>
 internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, ClientEnvironment environment)
 {
     private const int LargestStep = 10_000;
 
+    // The smallest size has space for a decompressed batch, or for the decoded forms of a record of 1 MiB.
+    private const long MinReadBytes = 12 * 1024 * 1024;
+    private const long MaxReadBytes = 64 * 1024 * 1024;
+
+    private static readonly TimeSpan MemoryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
+
+    private long ReadBytes => Math.Clamp(environment.Memory.Bytes / 32, MinReadBytes, MaxReadBytes);
 
     /// <summary>Runs a search, and periodically yields new matches and progress. Unavailable partitions are skipped and reported.</summary>
     public async IAsyncEnumerable<FoundRecords> RunAsync(RecordQuery query, SchemaLookup? schemas, [EnumeratorCancellation] CancellationToken stop)
@@ -28,7 +36,8 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         var decoder = new RecordDecoder(query, schemas, environment.Time);
         var reportedAt = environment.Time.GetTimestamp();
         // Polling an idle topic opens no connections.
-        await using var reader = ranges.Ranges.Values.Any(range => range.From < range.To) ? OpenReader(query) : null;
+        using var memory = ranges.Ranges.Values.Any(range => range.From < range.To) ? await ClaimMemoryAsync(MemoryTimeout, stop) : null;
+        await using var reader = memory is null ? null : OpenReader(query);
         while (reader is not null && search.NextStep(LargestStep) is { Count: > 0 } step)
         {
             reader.Assign(step);
@@ -97,7 +106,7 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         var (first, end) = (await RequireRangesAsync(query, stop))[partition];
         if (offset < first || offset >= end)
             return null;
-        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, stop))
+        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, MemoryTimeout, stop))
             return record;
         return null;
     }
@@ -109,13 +118,24 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         return found.Unavailable.Count == 0 ? found.Ranges : throw Unavailable(query, found.Unavailable);
     }
 
-    /// <summary>Reads all records in the ranges, unfiltered and unmasked, and fails if a partition becomes unavailable.</summary>
-    public async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
+    /// <summary>Fails unless the memory for a read becomes available soon.</summary>
+    public async Task RequireMemoryAsync(CancellationToken stop) => (await ClaimMemoryAsync(MemoryTimeout, stop)).Dispose();
+
+    /// <summary>Reads all records in the ranges, unfiltered and unmasked, once there is memory. Fails if a partition becomes unavailable.</summary>
+    public IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
         RecordQuery query,
         Dictionary<TopicPartition, (long From, long To)> ranges,
+        CancellationToken stop
+    ) => ReadAsync(query, ranges, TimeSpan.MaxValue, stop);
+
+    private async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
+        RecordQuery query,
+        Dictionary<TopicPartition, (long From, long To)> ranges,
+        TimeSpan memoryTimeout,
         [EnumeratorCancellation] CancellationToken stop
     )
     {
+        using var memory = await ClaimMemoryAsync(memoryTimeout, stop);
         await using var reader = OpenReader(query);
         reader.Assign(ranges);
         while (reader.Remaining.Count > 0)
@@ -133,5 +153,10 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
     private Task<SearchRanges> FindRangesAsync(RecordQuery query, CancellationToken stop) =>
         SearchRanges.FindAsync(admin, query, query.Isolation ?? options.IsolationLevel, stop);
 
-    private RangeReader OpenReader(RecordQuery query) => new(options with { IsolationLevel = query.Isolation ?? options.IsolationLevel }, environment);
+    private async Task<IDisposable> ClaimMemoryAsync(TimeSpan timeout, CancellationToken stop) =>
+        await environment.Memory.ClaimAsync(ReadBytes, timeout, environment.Time, stop)
+        ?? throw new KafkaException(ErrorCode.ThrottlingQuotaExceeded, "Other searches and exports occupy the console's memory. Retry later.");
+
+    private RangeReader OpenReader(RecordQuery query) =>
+        new(options.Within(ReadBytes / 4) with { IsolationLevel = query.Isolation ?? options.IsolationLevel }, environment);
 }

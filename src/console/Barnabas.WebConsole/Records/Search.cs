@@ -10,11 +10,15 @@ namespace Barnabas.WebConsole.Records;
 /// </summary>
 internal sealed class Search
 {
+    // A partition's matches are kept until its step is complete, so the partitions of a wide topic are read in groups.
+    private const int MaxPendingMatches = 1_500;
+
     private readonly RecordQuery _query;
     private readonly SearchRanges _ranges;
     private readonly bool _isBackwards;
     private readonly Dictionary<int, Scan> _scans;
     private readonly SortedSet<RecordRow> _kept;
+    private readonly Queue<int> _round = [];
     private HashSet<(int Partition, long Offset)> _reported = [];
     private long _scanned;
     private long _undecoded;
@@ -22,7 +26,7 @@ internal sealed class Search
 
     public Search(RecordQuery query, SearchRanges ranges)
     {
-        (_query, _ranges, _isBackwards, _stepSize) = (query, ranges, query.From == SearchFrom.Newest, query.Most);
+        (_query, _ranges, _isBackwards) = (query, ranges, query.From == SearchFrom.Newest);
         _scans = ranges.Ranges.ToDictionary(range => range.Key.Partition, range => new Scan { Remaining = range.Value });
         _kept = new(RecordRow.Order(_isBackwards));
     }
@@ -32,14 +36,24 @@ internal sealed class Search
     public Dictionary<TopicPartition, (long From, long To)> NextStep(int largest)
     {
         var step = new Dictionary<TopicPartition, (long From, long To)>();
-        foreach (var (partition, scan) in _scans.Where(one => MayHaveBetter(one.Value)))
+        if (!_round.Any(partition => MayHaveBetter(_scans[partition])))
         {
+            _round.Clear();
+            foreach (var partition in _scans.Keys)
+                _round.Enqueue(partition);
+            _stepSize = _stepSize == 0 ? _query.Most : Math.Min(largest, _stepSize * 2);
+        }
+        for (var matches = 0L; matches < MaxPendingMatches && _round.TryDequeue(out var partition); )
+        {
+            var scan = _scans[partition];
+            if (!MayHaveBetter(scan))
+                continue;
             var (from, to) = scan.Remaining;
             scan.Step = _isBackwards ? (Math.Max(from, to - _stepSize), to) : (from, Math.Min(to, from + _stepSize));
             scan.Edge = null;
             step[new(_query.Topic, partition)] = scan.Step;
+            matches += Math.Min(scan.Step.To - scan.Step.From, _query.Most + 1);
         }
-        _stepSize = Math.Min(largest, _stepSize * 2);
         return step;
     }
 
@@ -81,6 +95,7 @@ internal sealed class Search
                 owner.ResumeAt = position;
         }
         scan.Matches.Clear();
+        scan.Matches.TrimExcess();
         scan.Remaining = _isBackwards ? (scan.Remaining.From, scan.Step.From) : (scan.Step.To, scan.Remaining.To);
         _scanned += scan.Step.To - scan.Step.From;
     }

@@ -174,6 +174,7 @@ internal sealed class ConsoleHandler(
             or ErrorCode.TransactionalIdAuthorizationFailed => 403,
             ErrorCode.UnknownTopicOrPartition or ErrorCode.GroupIdNotFound => 404,
             ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup => 409,
+            ErrorCode.ThrottlingQuotaExceeded => 429,
             ErrorCode.InvalidTopicException
             or ErrorCode.InvalidPartitions
             or ErrorCode.InvalidReplicationFactor

@@ -115,6 +115,7 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         if (query.From is SearchFrom.Newest or SearchFrom.Live)
             query = query with { From = SearchFrom.Oldest, Positions = null };
         var ranges = await context.Clients.Search.RequireRangesAsync(query, context.Stop);
+        await context.Clients.Search.RequireMemoryAsync(context.Stop);
         var decoder = new RecordDecoder(query, schemas, context.Clients.Time);
         var response = new HttpAnswer { ContentType = isCsv ? "text/csv; charset=utf-8" : "application/jsonl" };
         // Topic names contain no characters that need escaping in this header.

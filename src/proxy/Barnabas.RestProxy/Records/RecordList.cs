@@ -66,7 +66,7 @@ internal sealed class RecordList(ByteBudget budget) : IDisposable
     {
         // The body may take the remaining quarter.
         if (_lease.Bytes + bytes > budget.Limit / 4 * 3)
-            throw new ProxyException(413, $"The records of the request do not fit into {ProxyOptions.BufferKey}. Send fewer records.");
+            throw new ProxyException(413, $"The records of the request do not fit into the memory budget or {ProxyOptions.BufferKey}. Send fewer records.");
         if (!_lease.TryAdd(bytes))
             throw new ProxyException(429, ByteBudget.ExhaustedMessage);
     }

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
+using Barnabas.Client.Memory;
 using Barnabas.Configuration;
+using Barnabas.Registry.Rest;
 using Barnabas.SchemaRegistry;
 using Barnabas.Schemas;
 
@@ -15,9 +17,18 @@ internal sealed class SchemaEncoder : IDisposable
     // A parsed schema is much larger than its text.
     private const int ParsedWeight = 16;
 
+    // The text of a record is copied several times, and each of its values and objects is parsed into objects.
+    private const int TextWeight = 8;
+    private const int ValueBytes = 64;
+    private const int ObjectBytes = 256;
+
+    // Only as many small records as there are workers are parsed at once.
+    private const int MaxUnclaimedBytes = 256 * 1024;
+
     private static readonly TimeSpan EncodingTimeout = TimeSpan.FromSeconds(10);
 
     private readonly SchemaOptions _options;
+    private readonly MemoryBudget _memory;
     private readonly TimeProvider _time;
     private readonly RegistryCodec _codec;
     private readonly RegistryResponseCache<(SchemaType Type, string Text), (ParsedSchema Schema, int Length)> _parsed;
@@ -26,9 +37,9 @@ internal sealed class SchemaEncoder : IDisposable
     private readonly SemaphoreSlim _workers = new(MaxConcurrency);
 
     /// <exception cref="ConfigException">The registry's URL is invalid.</exception>
-    public SchemaEncoder(SchemaOptions options, TimeProvider time)
+    public SchemaEncoder(SchemaOptions options, MemoryBudget memory, TimeProvider time)
     {
-        (_options, _time) = (options, time);
+        (_options, _memory, _time) = (options, memory, time);
         _parsed = new(options.Registry.MaxCachedSchemas, entry => (long)ParsedWeight * entry.Length);
         try
         {
@@ -48,7 +59,10 @@ internal sealed class SchemaEncoder : IDisposable
         try
         {
             var (key, value) = (await LoadAsync(type, topic, keySchema, isKey: true), await LoadAsync(type, topic, valueSchema, isKey: false));
-            await RunAsync(() => Encode(key?.Schema, value?.Schema, records));
+            var parsedBytes = records.Items.Max(record =>
+                Math.Max(EstimateParsedBytes(record.Key), EstimateParsedBytes(record.Value.GetValueOrDefault().Span))
+            );
+            await RunAsync(parsedBytes, () => Encode(key?.Schema, value?.Schema, records));
             var (keyId, valueId) = (await RegisterAsync(key, topic), await RegisterAsync(value, topic));
             foreach (var record in records.Items)
             {
@@ -72,6 +86,9 @@ internal sealed class SchemaEncoder : IDisposable
 
     // The semaphore has no wait handle and is not disposed, because aborted requests may still release it.
     public void Dispose() => _codec.Client.Dispose();
+
+    private static long EstimateParsedBytes(ReadOnlySpan<byte> json) =>
+        ((long)TextWeight * json.Length) + ((long)ValueBytes * json.CountAny(",:"u8)) + ((long)ObjectBytes * json.CountAny("{["u8));
 
     private static byte[] Encode(ParsedSchema? schema, ReadOnlySpan<byte> json, bool isKey, RecordList records, int index)
     {
@@ -104,8 +121,9 @@ internal sealed class SchemaEncoder : IDisposable
         }
     }
 
-    private async Task RunAsync(Action work)
+    private async Task RunAsync(long memoryBytes, Action work)
     {
+        using var memory = memoryBytes > MaxUnclaimedBytes ? await RequestBudget.ClaimAsync(_memory, memoryBytes, _time) : null;
         await _workers.WaitAsync();
         try
         {
@@ -141,7 +159,7 @@ internal sealed class SchemaEncoder : IDisposable
         async Task<(ParsedSchema, int)> ParseAsync()
         {
             ParsedSchema? parsed = null;
-            await RunAsync(() => parsed = SchemaParser.Parse(type, text, [], validate: true));
+            await RunAsync((long)ParsedWeight * text.Length, () => parsed = SchemaParser.Parse(type, text, [], validate: true));
             return (parsed!, text.Length);
         }
     }

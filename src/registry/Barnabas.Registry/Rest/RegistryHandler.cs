@@ -1,3 +1,4 @@
+using Barnabas.Client.Memory;
 using Barnabas.Registry.Rules;
 using Barnabas.Registry.Security;
 using Barnabas.Registry.State;
@@ -14,15 +15,21 @@ internal sealed class RegistryHandler : IHttpHandler
 {
     private const string MediaType = "application/vnd.schemaregistry.v1+json";
 
+    // A schema is held as JSON, as text, parsed and normalized. A small one is parsed too quickly for its memory to matter.
+    private const int ParsedWeight = 16;
+    private const int MaxUnclaimedBodyBytes = 64 * 1024;
+
     private static readonly string[] MediaTypes = [MediaType, "application/vnd.schemaregistry+json", "application/json"];
 
     private readonly RouteTable _routes = new();
     private readonly Authenticator? _authenticator;
+    private readonly MemoryBudget _memory;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
-    public RegistryHandler(SchemaStore store, RegistryOptions options, ILogger logger)
+    public RegistryHandler(SchemaStore store, RegistryOptions options, MemoryBudget memory, TimeProvider time, ILogger logger)
     {
-        (_authenticator, _logger) = (options.Rest.Authenticator, logger);
+        (_authenticator, _memory, _time, _logger) = (options.Rest.Authenticator, memory, time, logger);
         new SchemaRoutes(store).Map(_routes);
         new SubjectRoutes(store).Map(_routes);
         new RegistrationRoutes(store, options, logger).Map(_routes);
@@ -40,6 +47,8 @@ internal sealed class RegistryHandler : IHttpHandler
             CheckContentType(request);
             context = CreateContext(request, access, stop);
             context.Response.ContentType = Negotiate(request.Header("Accept"));
+            var bodyBytes = request.Body.Length;
+            using var parsing = bodyBytes > MaxUnclaimedBodyBytes ? await RequestBudget.ClaimAsync(_memory, (long)ParsedWeight * bodyBytes, _time) : null;
             await _routes.DispatchAsync(context);
             return context.Response;
         }

@@ -47,6 +47,7 @@ internal sealed class SchemaStore : IAsyncDisposable
         void OnRecord(byte[]? key, byte[]? value, long offset)
         {
             Loader.Load(key, value, offset);
+            environment.Memory.SetStored(state.Size);
             _writer!.OnRead(offset);
         }
     }

@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Memory;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Stores;
 using Barnabas.Configuration;
@@ -30,7 +31,7 @@ internal sealed record StoreOptions(StoreTopic Log, ProducerOptions Producer, Ad
 
     public required long MaxBytes { get; init; }
 
-    public static StoreOptions Read(RegistrySettings settings, int maxRecordBytes)
+    public static StoreOptions Read(RegistrySettings settings, int maxRecordBytes, MemoryBudget memory)
     {
         var clients = ReadClients(settings);
         var topic = ReadTopic(settings);
@@ -68,7 +69,7 @@ internal sealed record StoreOptions(StoreTopic Log, ProducerOptions Producer, Ad
             GroupId = settings.Find("schema.registry.group.id") ?? "schema-registry",
             MayWrite = settings.Flag("leader.eligibility", settings.Flag("master.eligibility", true)),
             WriteTimeout = TimeSpan.FromMilliseconds(Math.Max(MinWriteTimeoutMs, settings.Number(Prefix + "timeout.ms", 30_000))),
-            MaxBytes = settings.Number(MaxBytesKey, 1L << 30, long.MaxValue),
+            MaxBytes = settings.Number(MaxBytesKey, memory.MaxStoredBytes, long.MaxValue),
         };
 
         Dictionary<string, string> For(ConfigDefinition client) => clients.Where(pair => client.Contains(pair.Key)).ToDictionary();

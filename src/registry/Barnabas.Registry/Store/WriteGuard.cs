@@ -20,7 +20,10 @@ internal sealed class WriteGuard(StoreOptions options, RegistryState state, Admi
         if (!options.MayWrite)
             throw RegistryException.NoWriter("This instance is read-only, because leader.eligibility is false. Send writes to another instance.");
         if (state.Size >= options.MaxBytes && records.Any(AddsData))
-            throw RegistryException.NotPermitted($"The registry is full. Delete schemas permanently, or raise {StoreOptions.MaxBytesKey}.");
+            throw RegistryException.NotPermitted(
+                $"The registry is full: its limit is {options.MaxBytes} bytes. Delete schemas permanently, or raise the memory limit, "
+                    + $"or {StoreOptions.MaxBytesKey} if it is set."
+            );
         var group = (await admin.DescribeClassicGroupsAsync([options.GroupId], cancellationToken: cancellationToken))[options.GroupId];
         if (group.Error?.ErrorCode != ErrorCode.GroupIdNotFound && group.Value is { ProtocolType: ElectionProtocol, Members: [var member, ..] })
         {

@@ -25,7 +25,7 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
     private readonly TopicPartition _partition;
     private readonly SinkTaskContext _context;
 
-    private TaskDriver(SinkFlavor flavor, IFileStore? store, int partition, ManualClock clock, bool isTolerant, string name, Meter? meter)
+    private TaskDriver(SinkFlavor flavor, IFileStore? store, int partition, ManualClock clock, bool isTolerant, string name, Meter? meter, TaskMemory memory)
     {
         (_partition, Clock, Sink) = (new TopicPartition("t", partition), clock, new StorageSinkTask(flavor, store));
         _context = new()
@@ -38,6 +38,7 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
             Time = clock,
             Logger = this,
             Metrics = meter,
+            Memory = memory,
             Assignment = [_partition],
         };
     }
@@ -81,11 +82,12 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
         int partition = 0,
         ManualClock? clock = null,
         bool isTolerant = false,
-        Meter? meter = null
+        Meter? meter = null,
+        TaskMemory? memory = null
     )
     {
         var name = Config(settings).GetValueOrDefault("name", "test");
-        var driver = new TaskDriver(flavor, store, partition, clock ?? new ManualClock(), isTolerant, name, meter);
+        var driver = new TaskDriver(flavor, store, partition, clock ?? new ManualClock(), isTolerant, name, meter, memory ?? TaskMemory.Unlimited);
         await driver.Sink.StartAsync(driver._context, Config(settings), default);
         await driver.Sink.OpenAsync([driver._partition], default);
         return driver;

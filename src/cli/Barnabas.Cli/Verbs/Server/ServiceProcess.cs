@@ -40,10 +40,12 @@ internal sealed record ServiceProcess(string Name, string FileStem, string Varia
             Environment.GetEnvironmentVariable(VariablePrefix + "LOG4J_ROOT_LOGLEVEL"),
             Environment.GetEnvironmentVariable(VariablePrefix + "LOG4J_LOGGERS")
         );
-        await using var sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, FileStem + ".log"), context.Time);
+        var logFile = Path.Combine(context.LogDirectory, FileStem + ".log");
+        await using var sink = new LogSink(LogConsole.OfServer(context), logFile, context.Time);
         using var loggers = new NodeLoggerFactory(levels, new TextLayout(), sink, context.Time);
         using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, TrimThresholdBytes);
         var logger = loggers.CreateLogger(Category);
+        using var outOfMemory = OutOfMemoryReporter.Install(logFile, context.Time, logger);
         foreach (var problem in levels.Problems)
             ServerLogMessages.LogLevelProblem(logger, problem);
         if (warning is not null)

@@ -9,6 +9,7 @@ using Barnabas.Cli.Verbs.Server.Proxy;
 using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client;
+using Barnabas.Client.Memory;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Errors;
@@ -156,6 +157,7 @@ internal sealed class StartVerb : Verb
         // The node keeps serving clients even if these services fail to start.
         async Task<IAsyncDisposable?> StartOthersAsync(BrokerNode node, NodeLoggerFactory loggers)
         {
+            MemoryBudget.OfProcess.ShareWithBroker();
             var others = new EmbeddedServices();
             var clients = ClientEnvironment.ForProgram(loggers) with { Time = context.Time };
             if (setup is not null)

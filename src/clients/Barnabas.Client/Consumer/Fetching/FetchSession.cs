@@ -21,6 +21,9 @@ internal sealed class FetchSession
 
     public bool IsInFlight { get; set; }
 
+    /// <summary>Whether the fetch in flight is expected to return records. Set only if the consumer's memory is short.</summary>
+    public bool HasBacklog { get; set; }
+
     public long SentTimestamp { get; set; }
 
     public long NotBeforeTimestamp { get; set; }

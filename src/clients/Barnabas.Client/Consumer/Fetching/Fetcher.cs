@@ -12,9 +12,6 @@ namespace Barnabas.Client.Consumer.Fetching;
 /// </summary>
 internal sealed partial class Fetcher(ConsumerContext context)
 {
-    private const long MinPausedBytes = 32 * 1024 * 1024;
-    private const long MaxSmallBatchBytes = 1024 * 1024;
-
     private static readonly TimeSpan ResponseAllowance = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<int, FetchSession> _sessions = [];
@@ -24,6 +21,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
     private int _rotation;
     private bool _stopped;
     private bool _isSending;
+    private bool _isTaken;
 
     /// <summary>Whether a fetch is in flight. Its response will wake the poll.</summary>
     public bool IsWaiting
@@ -32,27 +30,6 @@ internal sealed partial class Fetcher(ConsumerContext context)
         {
             lock (context.Subscription.Gate)
                 return _running.Count > 0;
-        }
-    }
-
-    /// <summary>The memory of the buffered responses and of their decompressed batches.</summary>
-    public long HeldBytes
-    {
-        get
-        {
-            lock (context.Subscription.Gate)
-            {
-                // The parts of one response are adjacent, except for a few that were requeued.
-                var sum = 0L;
-                SharedFrame? previous = null;
-                foreach (var fetched in _buffered)
-                {
-                    sum += fetched.DecompressedBytes + (fetched.Frame == previous ? 0 : fetched.Frame.SizeInBytes);
-                    previous = fetched.Frame;
-                }
-
-                return sum;
-            }
         }
     }
 
@@ -102,6 +79,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
                 {
                     LimitPausedBatches(before: node);
                     _buffered.Remove(node);
+                    _isTaken = true;
                     return fetched;
                 }
 
@@ -115,13 +93,18 @@ internal sealed partial class Fetcher(ConsumerContext context)
     }
 
     /// <summary>Requeues a fetch result that still has unread records.</summary>
-    public void Requeue(FetchedPartition fetched)
+    /// <param name="fetched">The result.</param>
+    /// <param name="isBorrowed">Whether a <see cref="PollLoan"/> covers its decompressed batch.</param>
+    public void Requeue(FetchedPartition fetched, bool isBorrowed)
     {
         // Decompressing the batch again for each poll is slow, but many consumers that each kept one would exhaust the heap.
-        if (fetched.DecompressedBytes / 4 > context.Options.FetchMemoryBytes)
+        if (!isBorrowed && fetched.DecompressedBytes / 4 > context.Options.FetchMemoryBytes)
             fetched.Suspend();
         lock (context.Subscription.Gate)
+        {
             _buffered.AddFirst(fetched);
+            _isTaken = false;
+        }
     }
 
     /// <summary>Releases a fetch result that was fully read or invalidated by a position change.</summary>
@@ -131,6 +114,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
         {
             if (fetched.IsCurrent)
                 fetched.State.BufferedBytes -= fetched.SizeInBytes;
+            _isTaken = false;
         }
 
         fetched.Dispose();
@@ -153,8 +137,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
                 var node = state.PreferredReplica >= 0 ? state.PreferredReplica : leader.Id;
                 if (!_sessions.TryGetValue(node, out var session))
                     continue;
-                var isOverdue = session.IsInFlight && context.Time.GetElapsedTime(session.SentTimestamp) > context.Options.FetchMaxWait + ResponseAllowance;
-                if (isOverdue || session.Failures > 0)
+                if (IsOverdue(session) || session.Failures > 0)
                     return $"Kafka broker {node} to respond to a fetch of partition {state.Partition}";
             }
 
@@ -190,43 +173,6 @@ internal sealed partial class Fetcher(ConsumerContext context)
         {
             // The broker evicts the session eventually.
             ConsumerLogMessages.SessionNotClosed(context.Logger, error.Message);
-        }
-    }
-
-    // Called if only paused partitions have buffered records. They are fetched again later, because they must not keep the others from being fetched.
-    private void EvictPaused()
-    {
-        if (!IsMemoryFull() || !context.Subscription.Assigned.Any(static state => state.IsFetchable))
-            return;
-        while (_buffered.Last is { Value: var fetched } && IsMemoryFull())
-        {
-            if (fetched.IsCurrent)
-                fetched.State.SeekTo(fetched.State.Position, fetched.State.PositionEpoch);
-            _buffered.RemoveLast();
-            fetched.Dispose();
-        }
-
-        context.Signal.Set();
-    }
-
-    // The other half is for the fetches in flight.
-    private bool IsMemoryFull() => context.Options.FetchMemoryBytes != long.MaxValue && HeldBytes >= context.Options.FetchMemoryBytes / 2;
-
-    // Each paused partition could keep a decompressed batch. The most recently read ones do, because a suspended batch is decompressed from its start.
-    private void LimitPausedBatches(LinkedListNode<FetchedPartition>? before)
-    {
-        var bytesLeft = Math.Min(Math.Max(MinPausedBytes, context.Options.MaxPollBytes), context.Options.FetchMemoryBytes / 4);
-        // Small batches are not worth releasing, unless memory is scarce.
-        var keptBytes = bytesLeft < MinPausedBytes ? 0 : MaxSmallBatchBytes;
-        for (var paused = _buffered.First; paused != before; paused = paused.Next)
-        {
-            var bytes = paused!.Value.DecompressedBytes;
-            if (bytes <= keptBytes)
-                continue;
-            if (bytes > bytesLeft)
-                paused.Value.Suspend();
-            else
-                bytesLeft -= bytes;
         }
     }
 
@@ -282,8 +228,13 @@ internal sealed partial class Fetcher(ConsumerContext context)
                 targets.Remove(node);
         }
 
+        if (context.Options.Share is not null)
+            LimitBacklogFetches(targets);
         return targets;
     }
+
+    private bool IsOverdue(FetchSession session) =>
+        session.IsInFlight && context.Time.GetElapsedTime(session.SentTimestamp) > context.Options.FetchMaxWait + ResponseAllowance;
 
     // A limit of zero is valid: the broker then returns one batch per fetch.
     private static bool IsFull(long bufferedBytes, int limitBytes) => bufferedBytes > 0 && bufferedBytes >= limitBytes;

@@ -26,6 +26,9 @@ internal sealed class CaptureOutput(CdcConfig config, IOffsetReader offsets, Cha
     /// <summary>The number of records after which a batch is written.</summary>
     public required int MaxBatchRecords { get; init; }
 
+    /// <summary>The task's memory, which limits the size of a batch.</summary>
+    public TaskMemory Memory { get; init; } = TaskMemory.Unlimited;
+
     /// <inheritdoc cref="SourceTaskContext.Truncations"/>
     public required ITruncationRouter? Router { get; init; }
 

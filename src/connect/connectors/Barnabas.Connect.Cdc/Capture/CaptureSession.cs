@@ -329,7 +329,8 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     }
 
     private bool IsBatchFull(int addedBytes) =>
-        (_batchBytes += addedBytes) >= MaxBatchBytes && Writer.Records.Count > 0 || Writer.Records.Count >= output.MaxBatchRecords;
+        (_batchBytes += addedBytes) >= Math.Min(MaxBatchBytes, output.Memory.PollBytes) && Writer.Records.Count > 0
+        || Writer.Records.Count >= output.MaxBatchRecords;
 
     private async ValueTask FlushAsync(bool commitsAtOnce, CancellationToken cancellationToken)
     {

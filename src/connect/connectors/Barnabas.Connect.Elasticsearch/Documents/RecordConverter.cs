@@ -20,7 +20,7 @@ internal sealed class RecordConverter : IDisposable
     private readonly TimeProvider _time;
     private readonly UnchangedValue _placeholder;
     private readonly JsonConverter _parser = JsonConverter.WithoutSchemas();
-    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private ArrayBufferWriter<byte> _buffer = new();
     private readonly Utf8JsonWriter _writer;
     private Target? _last;
 
@@ -95,6 +95,13 @@ internal sealed class RecordConverter : IDisposable
             return null;
         fields.RemoveAll(field => _placeholder.Matches(field.Value) || !TryWrite(() => target.Json.Write(_writer, field.Value, field.Schema)));
         return TryWrite(() => target.Json.WriteObject(_writer, fields)) ? new(record, target.Index, id, target.Mode, _buffer.WrittenSpan.ToArray()) : null;
+    }
+
+    /// <summary>Releases the buffer if a large document has grown it above a size.</summary>
+    public void Trim(long maxBytes)
+    {
+        if (_buffer.Capacity > maxBytes)
+            _writer.Reset(_buffer = new());
     }
 
     public void Dispose() => _writer.Dispose();

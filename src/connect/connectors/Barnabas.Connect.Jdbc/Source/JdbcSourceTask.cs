@@ -205,7 +205,7 @@ public sealed class JdbcSourceTask : SourceTask
             _needsExpressionCheck = false;
             if (!query.IsOpen)
                 await query.OpenAsync(connection, cancellationToken);
-            return await query.ReadAsync(records, most, cancellationToken);
+            return await query.ReadAsync(records, most, _context!.Memory.PollBytes, cancellationToken);
         }
 
         bool IsDriverTimeout(Exception error) => error is OperationCanceledException && !IsStopping();

@@ -136,13 +136,13 @@ internal sealed class TableQuery(
         (_startOffset, _groupOffset, _rowCount) = (_position.ToMap(dialect.Source), null, 0);
     }
 
-    /// <summary>Adds groups until there are at least <paramref name="count"/> records. Returns false if no rows remain, and closes the result.</summary>
-    public async Task<bool> ReadAsync(List<SourceRecord> records, int count, CancellationToken cancellationToken)
+    /// <summary>Adds groups until the records reach a count or a size. Returns false if no rows remain, and closes the result.</summary>
+    public async Task<bool> ReadAsync(List<SourceRecord> records, int count, long bytes, CancellationToken cancellationToken)
     {
         if (_reader is null)
             return false;
         var maxBuffered = config.RequiresExactlyOnce ? int.MaxValue : Math.Max(count, MaxBufferedRows);
-        while (records.Count < count)
+        while (records.Count < count && (bytes > 0 || records.Count == 0))
         {
             if (!await _reader.ReadAsync(cancellationToken))
             {
@@ -158,6 +158,7 @@ internal sealed class TableQuery(
 
             _defect = null;
             var row = _rows!.Read(_reader);
+            bytes -= SizeOf(row);
             if (_defect is { } defect)
                 _defects[row] = defect;
             var offset = config.QueryMode == SourceMode.Bulk ? null : _new!.OffsetOf(row, _new.TimeOf(_reader, _timeOrdinals));
@@ -215,6 +216,18 @@ internal sealed class TableQuery(
                 JdbcLogMessages.ReadingEnded(context.Logger, Name, error.Message);
             }
         };
+    }
+
+    private static long SizeOf(Struct row)
+    {
+        var (bytes, fields) = (0L, row.Schema.Fields);
+        for (var i = 0; i < fields.Count; i++)
+        {
+            var value = row.GetWithoutDefault(fields[i]);
+            bytes += (value as string)?.Length ?? (value as byte[])?.Length ?? sizeof(long);
+        }
+
+        return bytes;
     }
 
     private void AddGroup(List<SourceRecord> records, bool isComplete)

@@ -16,7 +16,7 @@ namespace Barnabas.Connect.Mirror.Settings;
 internal sealed class ClusterSettings(IReadOnlyDictionary<string, string> configs, string side, string alias, string clientId)
 {
     // A response, including its metadata, then fits a pooled array of 4 MiB.
-    private const int FetchBytes = 4_100_000;
+    public const int FetchBytes = 4_100_000;
 
     public string Alias => alias;
 

@@ -44,7 +44,7 @@ internal sealed class MirrorSourceTask : SourceTask
         var (watch, writer) = (new HandoverWatch(session, partitions), new IndexWriter(session, config.Target));
         var forwarding = config.Values.GetBoolean(MirrorKeys.ForwardsBatches) ? context.Forwarding : null;
         _journal = new MirrorJournal(session, partitions, syncs, context.IsExactlyOnce);
-        _reader = session.Own(new SourceReader(session, bySource, _journal, watch, forwarding));
+        _reader = session.Own(new SourceReader(session, bySource, _journal, watch, forwarding, context.Memory));
         _target = new TargetAvailability(session, partitions, context.SetSendFailure);
         var admission = new PartitionAdmission(session, partitions, writer, watch, context.IsExactlyOnce) { IsIndexed = () => _journal.IsIndexed };
         _lifecycle = new PartitionLifecycle(session, context, partitions, _reader, _journal, admission);

@@ -3,8 +3,10 @@ using Barnabas.Client.Networking;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Connect.Records;
+using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Mirror.Source;
@@ -32,12 +34,13 @@ internal sealed class SourceReader : IAsyncDisposable
         Dictionary<TopicPartition, ReplicatedPartition> partitions,
         MirrorJournal journal,
         HandoverWatch watch,
-        BatchForwarding? forwarding
+        BatchForwarding? forwarding,
+        TaskMemory memory
     )
     {
         (_session, _journal, _forwarding) = (session, journal, forwarding);
         (_partitions, _watch) = (partitions, watch);
-        _options = session.Config.Source.Consumer();
+        _options = memory.Limit(session.Config.Source.Consumer(), ClusterSettings.FetchBytes);
         var options = _options with { AutoOffsetReset = OffsetReset.None };
         _consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, session.Environment);
         _consumer.Assign(_partitions.Keys);

@@ -38,7 +38,7 @@ public sealed class MqttSourceTask : SourceTask
         _topic = values.GetString(MqttSourceConnector.TopicKey);
         _maxMessageBytes = options.MaxMessageBytes;
         _isTolerant = configs.GetValueOrDefault("errors.tolerance") == "all";
-        _buffer = new MessageBuffer(_logger, context.Skip);
+        _buffer = new MessageBuffer(_logger, context.Skip, context.Memory);
         var isClean = values.GetBoolean(MqttSourceConnector.CleanKey);
         IReadOnlyList<MqttSession> sessions = [new MqttSession(options.ClientId, values.GetList(MqttSourceConnector.FiltersKey), [])];
 
@@ -101,7 +101,8 @@ public sealed class MqttSourceTask : SourceTask
     {
         var records = new List<SourceRecord>();
         var timestamp = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        while (records.Count < MaxMessagesPerPoll && _buffer!.Messages.TryPeek(out var message))
+        var bytesLeft = _buffer!.PollBytes;
+        while (records.Count < MaxMessagesPerPoll && bytesLeft > 0 && _buffer.Messages.TryPeek(out var message))
         {
             var isTooLarge = message.Length > _maxMessageBytes;
             if (isTooLarge && !_isTolerant)
@@ -116,6 +117,7 @@ public sealed class MqttSourceTask : SourceTask
             }
 
             _buffer.RemoveFirst();
+            bytesLeft -= message.Length;
             var record = RecordOf(message, timestamp);
             if (isTooLarge)
             {

@@ -22,6 +22,12 @@ internal abstract class FileFormat
     /// <exception cref="Data.DataException">The record cannot be stored in this format.</exception>
     public abstract ValueTask<RowSchema?> EncodeAsync(SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken);
 
+    /// <summary>Discards <see cref="Row"/>, and releases the buffers that a large record has grown above a size.</summary>
+    public abstract void Trim(long maxBytes);
+
+    /// <summary>The approximate memory that <see cref="Write"/> needs for rows of a total size.</summary>
+    public virtual long EstimateWriteBytes(long rowBytes) => Math.Min(2 * rowBytes, 4 << 20);
+
     /// <summary>Writes a complete file and leaves the stream open.</summary>
     public abstract void Write(OutputFile file, Stream output, CancellationToken cancellationToken);
 }

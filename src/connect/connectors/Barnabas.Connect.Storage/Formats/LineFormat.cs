@@ -13,8 +13,9 @@ namespace Barnabas.Connect.Storage.Formats;
 /// <summary>JSON Lines, text and byte arrays: each value is followed by a separator, and the file is optionally compressed with gzip.</summary>
 internal sealed class LineFormat(string extension, string separator, int? gzipLevel, Action<SinkRecord, IBufferWriter<byte>> encode) : FileFormat
 {
-    private readonly ArrayBufferWriter<byte> _row = new();
     private readonly byte[] _separator = Encoding.UTF8.GetBytes(separator);
+    private ArrayBufferWriter<byte> _row = new();
+    private JsonText? _json;
 
     public override string Extension { get; } = gzipLevel is null ? extension : extension + ".gz";
 
@@ -28,7 +29,7 @@ internal sealed class LineFormat(string extension, string separator, int? gzipLe
             json.Reset();
             values.Write(json, record.ValueSchema, record.ValueSchema is null ? WithNumericTimestamps(record.Value) : record.Value);
             row.Write(json.Written);
-        });
+        }) { _json = json };
     }
 
     public static LineFormat Text(int? gzipLevel) => new(".txt", "\n", gzipLevel, (record, row) => Encoding.UTF8.GetBytes(ValueText.Of(record.Value!), row));
@@ -44,6 +45,13 @@ internal sealed class LineFormat(string extension, string separator, int? gzipLe
         encode(record, _row);
         _row.Write(_separator);
         return default;
+    }
+
+    public override void Trim(long maxBytes)
+    {
+        _json?.Trim(maxBytes);
+        if (_row.Capacity > maxBytes)
+            _row = new();
     }
 
     public override void Write(OutputFile file, Stream output, CancellationToken cancellationToken)

@@ -44,6 +44,8 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
 
     public override ReadOnlySpan<byte> Row => _encoder.Row;
 
+    public override void Trim(long maxBytes) => _encoder.Trim(maxBytes);
+
     public override ValueTask<RowSchema?> EncodeAsync(SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken)
     {
         var value = record.Value!;

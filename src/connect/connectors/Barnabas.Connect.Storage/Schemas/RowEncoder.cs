@@ -24,9 +24,9 @@ internal sealed class RowEncoder
         .. Enumerable.Range(0, ColumnSchemas.DecimalPrecision + 1).Select(digits => BigInteger.Pow(10, digits)),
     ];
 
-    private readonly ArrayBufferWriter<byte> _row = new();
     private readonly JsonValues _jsonValues = new(isDecimalNumeric: true, replacesNull: false);
     private readonly JsonText _json = new();
+    private ArrayBufferWriter<byte> _row = new();
     private long _elements;
     private long _cells;
     private DatasetTypes _types;
@@ -42,6 +42,14 @@ internal sealed class RowEncoder
         _row.ResetWrittenCount();
         (UnknownField, _elements, _cells, _types) = (null, 0, 0, types);
         WriteRequired(schema, value);
+    }
+
+    /// <inheritdoc cref="Formats.FileFormat.Trim"/>
+    public void Trim(long maxBytes)
+    {
+        _json.Trim(maxBytes);
+        if (_row.Capacity > maxBytes)
+            _row = new();
     }
 
     public static DataException Mismatch(Schema schema, object value)

@@ -50,6 +50,7 @@ internal sealed class StorageConfig
         OpenHive = _values.GetBoolean("hive.integration") ? HiveSettings.Parse(_values, ClassName("format.class"), Partitioner, Layout, address) : null;
         IgnoresTombstones = Word("behavior.on.null.values") == "ignore";
         MemoryBytes = _values.GetLong("buffer.memory.bytes");
+        IsMemorySet = _values.Originals.ContainsKey("buffer.memory.bytes");
     }
 
     public SinkFlavor Flavor { get; }
@@ -78,6 +79,8 @@ internal sealed class StorageConfig
     public bool IgnoresTombstones { get; }
 
     public long MemoryBytes { get; }
+
+    public bool IsMemorySet { get; }
 
     public string SpillDirectory => field ??= _values.FindString("buffer.spill.dir") is { Length: > 0 } directory ? directory : Path.GetTempPath();
 

@@ -90,7 +90,13 @@ internal static class StorageKeys
             .Add("hive.conf.dir", Text, null, "The directory of hive-site.xml, which is read if hive.metastore.uris is unset.")
             .Add("hive.database", Text, "default", "The database of the tables, which must exist.", NonEmptyText)
             .Add("hive.table.name", Text, "${topic}", "The table name, in which ${topic} is replaced with the topic.", NonEmptyText)
-            .Add("buffer.memory.bytes", Long, "33554432", "The memory for the open files of a task. Further records are spilled to disk.", AtLeast("1024"))
+            .Add(
+                "buffer.memory.bytes",
+                Long,
+                "33554432",
+                "The memory for a task's open files; the rest is spilled. A small worker lowers the default.",
+                AtLeast("1024")
+            )
             .Add("buffer.spill.dir", Text, null, "The local directory for spilled records. Defaults to the system's temporary directory.");
 
     private static ConfigDef Add(this ConfigDef keys, string name, ConfigType type, string? standard, string documentation, ConfigValidator? valid = null) =>

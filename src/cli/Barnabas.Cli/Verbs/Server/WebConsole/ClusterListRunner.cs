@@ -5,6 +5,7 @@ using Barnabas.Configuration;
 using Barnabas.Protocol.Threading;
 using Barnabas.Server.Container;
 using Barnabas.Server.Jvm;
+using Barnabas.Server.Memory;
 using Barnabas.WebConsole;
 
 namespace Barnabas.Cli.Verbs.Server.WebConsole;
@@ -63,6 +64,7 @@ internal static class ClusterListRunner
                 .Clusters.Select(one => settings.Apply(one) with { ClusterName = one.ClusterName, IsReadOnly = one.IsReadOnly || isReadOnly })
                 .ToList();
             var environment = ToolEnvironment.Of(context);
+            using var outOfMemory = OutOfMemoryReporter.Install(logFile: "", context.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole"));
             var listener = await settings.CreateTransport(environment).ListenAsync(settings.Host, settings.Port);
             await using var console = await ConsoleServer.StartAsync(settings.Host, listener, clusters, environment);
             var reach = IPAddress.IsLoopback(console.EndPoint.Address) ? "Every user of this machine" : "WARNING: Everyone who can reach the console";

@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Protocol.Threading;
 using Barnabas.Server.Jvm;
+using Barnabas.Server.Memory;
 using Barnabas.WebConsole;
 
 namespace Barnabas.Cli.Verbs.Server.WebConsole;
@@ -68,6 +69,7 @@ internal sealed class ConsoleVerb : Verb
         using var registry = registryOptions.CreateClient(options);
         var pages = ConsolePages.RequireFolder(context);
         var environment = ToolEnvironment.Of(context);
+        using var outOfMemory = OutOfMemoryReporter.Install(logFile: "", context.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole"));
         var listener = await settings.CreateTransport(environment).ListenAsync(settings.Host, settings.Port);
         var consoleOptions = new ConsoleOptions
         {

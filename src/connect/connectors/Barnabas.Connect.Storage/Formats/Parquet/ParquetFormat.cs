@@ -23,6 +23,9 @@ internal sealed class ParquetFormat(SchemaOptions schemas, string codec, bool na
 
     public override string Extension => (namesCodec ? _codec.Suffix : "") + ".parquet";
 
+    // A row group is held as columns, which grow by doubling, and as a page and its compressed form.
+    public override long EstimateWriteBytes(long rowBytes) => 4 * Math.Min(rowBytes, MaxRowGroupBytes);
+
     public override void Write(OutputFile file, Stream output, CancellationToken cancellationToken)
     {
         var shredder = new ParquetShredder(file.Schema!.Current, file.Schema.Types);
