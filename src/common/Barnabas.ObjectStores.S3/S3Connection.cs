@@ -62,7 +62,7 @@ internal sealed class S3Connection : IDisposable
 
     public string Name => $"s3://{Bucket}";
 
-    public async Task<T> RunAsync<T>(string action, string key, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    public async Task<T> RunAsync<T>(string action, string key, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken, bool isConditional = false)
     {
         // An HTTP client or a proxy could resolve the dots, and address another prefix or bucket.
         if (key.Split('/').Contains(".."))
@@ -79,7 +79,7 @@ internal sealed class S3Connection : IDisposable
         {
             if (cause is AmazonServiceException { StatusCode: > 0 })
                 _hasResponded = true;
-            if (_remedies.Find(cause) is { } remedy)
+            if (_remedies.Find(cause, isConditional) is { } remedy)
             {
                 var isArchived = cause is AmazonServiceException { ErrorCode: "InvalidObjectState" };
                 throw new StoreSetupException($"{error.Message.TrimEnd('.')}. {remedy}", cause) { IsArchivedObject = isArchived };

@@ -19,18 +19,23 @@ internal sealed class S3Remedies(S3Options options)
 
     private string EncryptionRemedy => $"Set {Names.Encryption} to an algorithm that the server supports, or remove it to use the bucket's encryption";
 
+    private string ConditionsRemedy => $"The server must support conditional writes (If-None-Match and If-Match). Upgrade it, or set {Names.Endpoint} to one that does";
+
     private string PermissionsRemedy =>
         $"Grant s3:ListBucket on the bucket {options.Bucket}, and "
         + (options.IsDeleteOptional ? "s3:PutObject and s3:GetObject" : "s3:PutObject, s3:GetObject and s3:DeleteObject")
         + $" on its objects. If the bucket's policy requires an encryption header, set {Names.Encryption} and, for a specific key, {Names.KmsKey}";
 
     /// <summary>Returns the remedy for a failure, or null if it can be temporary.</summary>
-    public string? Find(Exception error)
+    /// <param name="error">The failure.</param>
+    /// <param name="isConditional">Whether the request was a write with a condition.</param>
+    public string? Find(Exception error, bool isConditional = false)
     {
         if (error is AmazonServiceException { StatusCode: >= HttpStatusCode.MultipleChoices } response)
         {
             return ConcernsKms(response) ? FindForKms(response)
                 : RejectsEncryption(response) ? EncryptionRemedy
+                : isConditional && response.StatusCode == HttpStatusCode.NotImplemented ? ConditionsRemedy
                 : Find(response.StatusCode, response.ErrorCode);
         }
         for (var cause = error; cause is not null; cause = cause.InnerException)

@@ -102,7 +102,7 @@ internal sealed class S3Store : IObjectStore, IRangedStore
 
     public Task<bool> TryCreateAsync(string path, byte[] content, CancellationToken cancellationToken)
     {
-        return _s3.RunAsync("create", path, CreateAsync, cancellationToken);
+        return _s3.RunAsync("create", path, CreateAsync, cancellationToken, isConditional: true);
 
         async Task<bool> CreateAsync(CancellationToken token)
         {
@@ -164,7 +164,7 @@ internal sealed class S3Store : IObjectStore, IRangedStore
             IfMatch = replacedVersion,
             IfNoneMatch = replacedVersion is null ? "*" : null,
         };
-        return _s3.RunAsync("publish", path, CompleteAsync, cancellationToken);
+        return _s3.RunAsync("publish", path, CompleteAsync, cancellationToken, isConditional: true);
 
         async Task<bool> CompleteAsync(CancellationToken token)
         {
@@ -174,8 +174,9 @@ internal sealed class S3Store : IObjectStore, IRangedStore
                 var response = await _s3.Client.CompleteMultipartUploadAsync(request, token);
                 return string.IsNullOrEmpty(response.ETag) ? throw new IOException("the server did not confirm the upload") : true;
             }
-            catch (AmazonS3Exception error) when (error is { StatusCode: HttpStatusCode.PreconditionFailed } or { ErrorCode: "NoSuchUpload" or "NoSuchKey" })
+            catch (AmazonS3Exception error) when (error is { StatusCode: HttpStatusCode.PreconditionFailed } or { ErrorCode: "NoSuchUpload" or "NoSuchKey" or "ConditionalRequestConflict" })
             {
+                // After a conflict, S3 never completes this upload.
                 return false;
             }
         }

@@ -21,7 +21,7 @@ internal interface IObjectStore : IFileStore
     /// <param name="upload">The upload.</param>
     /// <param name="replacedVersion">The <see cref="ObjectInfo.Version"/> of the object to replace; null to replace none.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>False if the condition does not hold, or if the upload has already been completed or aborted.</returns>
+    /// <returns>False if the condition does not hold, if a concurrent write conflicts, or if the upload has already been completed or aborted.</returns>
     Task<bool> TryCompleteAsync(string path, PendingUpload upload, string? replacedVersion, CancellationToken cancellationToken);
 
     /// <summary>Discards an upload, if it exists and the caller has the permission.</summary>

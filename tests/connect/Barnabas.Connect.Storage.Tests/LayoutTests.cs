@@ -174,6 +174,25 @@ public sealed class LayoutTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(true, "rotate.interval.ms=-1")]
+    [InlineData(false, "rotate.interval.ms=86400000")]
+    [InlineData(false, "rotate.schedule.interval.ms=86400000")]
+    [InlineData(false, "rotate.schedule.interval.ms=-1")]
+    public async Task Files_are_committed_after_an_hour_unless_a_setting_decides(bool isCommitted, params string[] settings)
+    {
+        var task = await TaskDriver.StartAsync(_store, settings);
+        await task.PutJsonAsync("1");
+        task.Clock.Now += TimeSpan.FromMinutes(59);
+        await task.PutJsonAsync("2");
+        Assert.Empty(_store.Lines);
+
+        task.Clock.Now += TimeSpan.FromMinutes(1);
+        await task.PutAsync();
+        Assert.Equal(isCommitted ? ["1", "2"] : [], _store.Lines);
+    }
+
     [Fact]
     public async Task Rotation_by_record_timestamp_closes_the_file_before_the_first_record_of_the_next_interval()
     {

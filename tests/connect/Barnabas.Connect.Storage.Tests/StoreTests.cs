@@ -4,6 +4,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Tests.Support;
+using Barnabas.ObjectStores;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -161,7 +162,7 @@ public sealed class StoreTests(Servers servers) : IDisposable
             if (context.Request.Headers.ContainsKey("x-amz-copy-source"))
                 context.Response.BodyWriter.Write("<CopyObjectResult><ETag>1</ETag></CopyObjectResult>"u8);
         });
-        using var store = Servers.Open(SinkFlavor.S3, [$"store.url={server.Urls.Single()}", "s3.bucket.name=lake", "s3.send.digest=true"]);
+        using var store = Servers.Open(SinkFlavor.S3, [$"store.url={server.Urls.Single()}", "s3.bucket.name=lake"]);
         await store.WriteAsync("a", new MemoryStream("abc"u8.ToArray()), default);
         Assert.True(await store.TryMoveAsync("a", "b", "lock", default));
         string[] expected =
@@ -174,6 +175,30 @@ public sealed class StoreTests(Servers servers) : IDisposable
             "DELETE /lake/a",
         ];
         Assert.Equal(expected, requests);
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(501)]
+    public async Task A_task_waits_if_the_S3_server_lacks_conditional_writes(int status)
+    {
+        await using var server = await StartServerAsync(context => context.Response.StatusCode = status);
+        string[] settings = [$"store.url={server.Urls.Single()}", "s3.bucket.name=lake", "s3.part.retries=0", "aws.access.key.id=a", "aws.secret.access.key=b"];
+        var task = await TaskDriver.StartAsync(null, settings);
+        Assert.Contains("If-None-Match", (await Assert.ThrowsAsync<RetriableException>(() => task.PutJsonAsync("1"))).Message);
+        await task.CloseAsync();
+    }
+
+    [Fact]
+    public async Task An_S3_upload_is_abandoned_after_a_conflict()
+    {
+        await using var server = await StartServerAsync(context =>
+        {
+            context.Response.StatusCode = 409;
+            context.Response.BodyWriter.Write("<Error><Code>ConditionalRequestConflict</Code></Error>"u8);
+        });
+        using var store = (IObjectStore)Servers.Open(SinkFlavor.S3, [$"store.url={server.Urls.Single()}", "s3.bucket.name=lake"]);
+        Assert.False(await store.TryCompleteAsync("a", new PendingUpload("id", "part"), replacedVersion: null, default));
     }
 
     // The test cluster records permissions but does not enforce them.

@@ -14,10 +14,10 @@ public enum Fit
     /// <summary>The column holds the value without loss.</summary>
     Exact,
 
-    /// <summary>The column holds the nearest value. That is acceptable unless the column is a key.</summary>
+    /// <summary>The column holds the nearest value. That is acceptable for plain JSON, unless the column is a key.</summary>
     Rounded,
 
-    /// <summary>The value has the wrong type, or is out of range.</summary>
+    /// <summary>The value has the wrong type, is out of range, or is an integer that would be rounded.</summary>
     Mismatch,
 }
 
@@ -28,7 +28,7 @@ public delegate Fit Coercer(ref object value);
 
 /// <summary>
 /// The coercion table of plain JSON, as in <c>docs/connect-json.md</c>: one member for each kind of column. A sink maps its column types to these, and decides
-/// only how to store the result. Thread-safe.
+/// only how to store the result. An integer is never rounded, because it can be an identifier. Thread-safe.
 /// </summary>
 [Experimental(Experiments.ConnectorHooks)]
 public static partial class Coercion
@@ -58,6 +58,8 @@ public static partial class Coercion
                 return Fit.Exact;
             if (NumberOf(value) is not { } number || number.ToDouble() is var nearest && !double.IsFinite(nearest))
                 return Fit.Mismatch;
+            if (number.Scale == 0)
+                return new BigInteger(nearest) == number.Unscaled ? Set(ref value, nearest) : Fit.Mismatch;
             return Set(ref value, nearest, NumberOf(nearest)!.Value.HasValueOf(number));
         };
 
@@ -72,6 +74,8 @@ public static partial class Coercion
             var nearest = (float)number;
             if (!float.IsFinite(nearest))
                 return double.IsFinite(number) ? Fit.Mismatch : Set(ref value, nearest);
+            if (nearest != number && IsInteger(value))
+                return Fit.Mismatch;
             var isExact = nearest == number || double.Parse(nearest.ToString("R", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) == number;
             return Set(ref value, nearest, isExact && fit == Fit.Exact);
         };
@@ -101,7 +105,7 @@ public static partial class Coercion
             if (NumberOf(RoundedNumbers.FindExact(value) ?? value) is not { } number)
                 return Fit.Mismatch;
             var unscaled = Round(number, scale ?? number.Scale, out var isExact);
-            return BigInteger.Abs(unscaled) >= limit ? Fit.Mismatch : Set(ref value, new BigDecimal(unscaled, scale ?? number.Scale), isExact);
+            return BigInteger.Abs(unscaled) >= limit || (!isExact && IsInteger(value)) ? Fit.Mismatch : Set(ref value, new BigDecimal(unscaled, scale ?? number.Scale), isExact);
         };
     }
 
@@ -165,6 +169,8 @@ public static partial class Coercion
             string text when Number().IsMatch(text) => BigDecimal.Parse(text),
             _ => null,
         };
+
+    private static bool IsInteger(object value) => value is not (double or float) && NumberOf(value) is { Scale: 0 };
 
     // Returns the unscaled value.
     private static BigInteger Round(BigDecimal number, int scale, out bool isExact)

@@ -38,6 +38,10 @@ public sealed class SinkTaskContext
     [Experimental(Experiments.ConnectorHooks)]
     public Func<TopicPartition, Uuid> TopicIdOf { get; init; } = _ => Uuid.Zero;
 
+    /// <summary>Returns the number of offsets of an assigned partition that the worker has yet to poll; null if it is unknown. Call it during a put.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public Func<TopicPartition, long?> LagOf { get; init; } = _ => null;
+
     /// <summary>
     /// Asks the group coordinator whether the task still owns its partitions, and throws <see cref="RetriableException"/> unless it does. Success proves that
     /// no later owner had written anything before the call. Call it during a put, and not concurrently.

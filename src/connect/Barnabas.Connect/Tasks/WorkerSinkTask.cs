@@ -200,6 +200,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             HasDeadLetterTopic = _setup.DeadLetters is not null,
             PutTimeSlice = TimeSpan.FromTicks(Math.Min(PutTimeSlice.Ticks, _setup.MaxPollInterval.Ticks / 4)),
             TopicIdOf = _setup.Consumer.FetchedTopicId,
+            LagOf = _setup.Consumer.CurrentLag,
             ConfirmAssignment = _committer.ConfirmAssignmentAsync,
             GroupId = _setup.GroupId,
             IsInput = topic => _setup.TopicPattern?.IsMatch(topic) ?? _setup.Topics.Contains(topic),

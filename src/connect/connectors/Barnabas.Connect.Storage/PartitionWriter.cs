@@ -14,8 +14,9 @@ namespace Barnabas.Connect.Storage;
 
 /// <summary>
 /// Buffers, rotates and commits the records of one Kafka partition. The consumer resumes at the group's offset, which can be behind the commit log, so
-/// records that the log covers are skipped. After an <see cref="IOException"/>, <see cref="BeginPutAsync"/> continues the interrupted work, and the same
-/// records must be offered again. Not thread-safe. Other partitions' writers run whenever this one awaits.
+/// records that the log covers are skipped, unless <see cref="ReplayCheck"/> finds that they are new. After an <see cref="IOException"/>,
+/// <see cref="BeginPutAsync"/> continues the interrupted work, and the same records must be offered again. Not thread-safe. Other partitions' writers run
+/// whenever this one awaits.
 /// </summary>
 internal sealed class PartitionWriter(TopicPartition partition, TaskServices services) : IDisposable
 {
@@ -26,6 +27,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
 
     private readonly StorageConfig _config = services.Config;
     private readonly List<Task> _reports = [];
+    private readonly ReplayCheck _replay = new();
     private (string Topic, string Partition, string Path) _lastDirectory;
     private CommitLog _log = OpenLog(partition, services, topicId: null);
     private FileBatch? _batch;
@@ -72,13 +74,13 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     public bool IsClosing { get; set; }
 
     /// <summary>
-    /// Returns the offset to commit for the consumer group: the consumer's position or the offset of the first record that is not stored yet, whichever is
-    /// lower.
+    /// Returns the offset to commit for the consumer group: the consumer's position or the offset of the first record that is not known to be stored,
+    /// whichever is lower.
     /// </summary>
     public long PreCommit(long position)
     {
         var offset = Math.Min(position, _batch?.FirstOffset ?? (_hasSought ? _position : long.MaxValue));
-        _preCommitted = offset;
+        _preCommitted = offset = Math.Min(offset, _replay.FirstUnverified ?? offset);
         return offset;
     }
 
@@ -102,10 +104,17 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             await CompleteLogsAsync(cancellationToken);
     }
 
+    /// <summary>Stores the unverified records if the partition ends before the record that would verify them. Call it in a put without records.</summary>
+    public async ValueTask CheckEndOfLogAsync(long now, CancellationToken cancellationToken)
+    {
+        if (_replay.IsOverdue(now) && services.Context.LagOf(partition) == 0)
+            await StartGenerationAsync(_position, cancellationToken);
+    }
+
     public void EndPut() => _handled = 0;
 
     /// <summary>Returns those of the partition's records in an unfinished put that are stored or skipped.</summary>
-    public IEnumerable<SinkRecord> SelectDurable(IEnumerable<SinkRecord> records) => _batch is null ? records.Take(_handled) : [];
+    public IEnumerable<SinkRecord> SelectDurable(IEnumerable<SinkRecord> records) => _batch is null && _replay.FirstUnverified is null ? records.Take(_handled) : [];
 
     /// <exception cref="ConnectException">The record is bad, and errors are not tolerated.</exception>
     public async ValueTask WriteAsync(SinkRecord record, long now, CancellationToken cancellationToken)
@@ -114,8 +123,13 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             return;
         if (_claim == Claim.None)
             await ClaimAsync(now, cancellationToken);
-        if (!_hasSought && (record.Offset < _position || _log.Progress.IsSupersededBy(record.Offset, record.Timestamp)))
+        var isRewound = record.Offset < _position;
+        if (_hasSought || (isRewound && !await TryCommitBeforeAsync(record.Offset, cancellationToken)))
+            return;
+        if (_replay.ShowsTruncation(record, _log.Progress, isRewound, now))
             await StartGenerationAsync(record.Offset, cancellationToken);
+        else if (isRewound)
+            (_firstOffset, _position) = (null, record.Offset);
         if (_hasSought)
             return;
         if (_claim != Claim.Verified && record.Offset < _log.Progress.NextOffset)
@@ -169,6 +183,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         }
 
         _handled++;
+        _replay.Add(record);
         _position = record.Offset + 1;
         _maxTimestamp = Math.Max(_maxTimestamp, record.Timestamp ?? 0);
         if (_batch?.RecordCount >= _config.Rotation.FlushSize)
@@ -248,6 +263,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             LastFile = batch.Files.MaxBy(file => file.LastOffset)!.Staged!.Target,
             Dataset = _config.Dataset.Content,
             Extensions = [.. (_log.Progress.Extensions ?? []).Union([services.Format.Extension])],
+            Samples = _replay.ToBytes(),
         };
 
     private void DiscardBatch()
@@ -300,7 +316,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     {
         await _log.ClaimAsync(stored => stored is { Generation: not Generations.Unassigned } ? ResumeAsync(stored) : StartAsync(), cancellationToken);
         var isResumed = _log.Progress.IsAdopted && await HasLastFileAsync(cancellationToken);
-        _claim = Claim.Held;
+        HoldClaim();
         if (!isResumed || _log.Progress.Stored.Count == 0)
             return;
         StorageLogMessages.TakenOver(services.Context.Logger, partition, _log.Progress.ResumeOffset);
@@ -364,21 +380,32 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             stored => Task.FromResult(stored is not null && stored.LastFile != known.LastFile ? stored : known.RewoundTo(0)),
             cancellationToken
         );
+        HoldClaim();
+    }
+
+    private void HoldClaim()
+    {
         _claim = Claim.Held;
+        _replay.Load(_log.Progress.Samples);
+    }
+
+    // Commits the open files before the records at an offset. Returns false after a seek.
+    private async Task<bool> TryCommitBeforeAsync(long offset, CancellationToken cancellationToken)
+    {
+        await CommitAsync(cancellationToken);
+
+        // The discarded batch's offsets can belong to truncated records, and lie past the new ones.
+        if (_hasSought && offset < _position)
+            Seek(offset);
+        return !_hasSought;
     }
 
     // The partition was truncated. The generation in the file names separates the new records from those that had their offsets.
     private async Task StartGenerationAsync(long offset, CancellationToken cancellationToken)
     {
-        await CommitAsync(cancellationToken);
-        if (_hasSought)
-        {
-            // The discarded batch's offsets belong to the truncated records, and can lie past the new ones.
-            if (offset < _position)
-                Seek(offset);
+        if (!await TryCommitBeforeAsync(offset, cancellationToken))
             return;
-        }
-
+        offset = Math.Min(offset, _replay.FirstUnverified ?? offset);
         var known = _log.Progress.Generation;
         var next = await FindGenerationAsync(after: known, cancellationToken);
         _claim = Claim.None;
@@ -388,7 +415,10 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             stored => Task.FromResult(stored?.Generation > known ? stored : stored?.TruncatedAt(offset, next) ?? new Progress(next, Stored: [])),
             cancellationToken
         );
-        (_claim, _firstOffset, _position, _maxTimestamp) = (Claim.Held, null, offset, 0);
+        HoldClaim();
+        (_firstOffset, _position, _maxTimestamp) = (null, offset, 0);
+        if (_replay.FirstUnverified is not null)
+            Seek(offset);
         StorageLogMessages.OffsetsRestarted(services.Context.Logger, partition, offset, _log.Progress.Generation);
     }
 
@@ -422,6 +452,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
 
     private void Seek(long offset)
     {
+        offset = _replay.Rewind(offset);
         services.Context.Seek(partition, offset);
         (_firstOffset, _preCommitted, _position, _handled, _hasSought) = (null, null, offset, 0, true);
     }

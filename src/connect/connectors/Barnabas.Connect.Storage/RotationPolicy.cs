@@ -9,6 +9,12 @@ internal readonly record struct BatchStart(long FirstTimestamp, long Period, lon
 /// <summary>Decides when open files are committed. An interval that is not positive is disabled.</summary>
 internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long ScheduleMs, TimeZoneInfo Zone)
 {
+    /// <summary>The default of <see cref="MaxAgeMs"/> if no setting rotates files by time. Kafka could otherwise delete records before they are stored.</summary>
+    public const long DefaultMaxAgeMs = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>The wall-clock time after its first record at which a batch is committed.</summary>
+    public long MaxAgeMs { get; init; }
+
     /// <summary>
     /// Starts a batch and computes its rotation deadline. The deadline is computed when the batch's first record arrives, so that the first record after an
     /// idle period is not committed alone.
@@ -17,6 +23,8 @@ internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long Sched
     {
         // No record with a correct time would end a batch that starts far in the future.
         var deadline = IntervalMs > 0 && timestamp > now && timestamp - now > IntervalMs ? now + IntervalMs : long.MaxValue;
+        if (MaxAgeMs > 0)
+            deadline = Math.Min(deadline, now + MaxAgeMs);
         if (ScheduleMs <= 0)
             return new BatchStart(timestamp, period, deadline);
         var sinceMidnight = (long)TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(now), Zone).TimeOfDay.TotalMilliseconds;
@@ -32,6 +40,7 @@ internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long Sched
         var schedule =
             ScheduleMs > 0 ? FormattableString.Invariant($", or the rotation every {ScheduleMs} ms (rotate.schedule.interval.ms)")
             : IntervalMs > 0 ? ""
+            : MaxAgeMs > 0 ? FormattableString.Invariant($", or {MaxAgeMs} ms after the first of them. To write files sooner, set rotate.schedule.interval.ms")
             : ". To write files on a schedule too, set rotate.schedule.interval.ms";
         return size + interval + schedule;
     }

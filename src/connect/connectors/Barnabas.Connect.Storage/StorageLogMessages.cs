@@ -11,7 +11,7 @@ internal static partial class StorageLogMessages
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Skipping the already stored records of {Partition} from offset {From} until {To}. "
-            + "If the partition has other records at these offsets, or to write them again, stop the connector and alter its offsets."
+            + "To write them again, stop the connector and alter its offsets."
     )]
     public static partial void SkippingStored(ILogger logger, TopicPartition partition, long from, long to);
 

@@ -30,7 +30,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     private readonly Dictionary<TopicPartition, PartitionWriter> _writers = [];
     private TaskServices _services = null!;
     private IFileStore? _store;
-    private bool _hasRefreshedPermissions;
+    private bool _isStorePrepared;
     private bool _hasFailedAtRecord;
 
     public override bool CanPreCommitAfterFailure => _hasFailedAtRecord;
@@ -70,8 +70,8 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     {
         try
         {
-            if (!_hasRefreshedPermissions)
-                await RefreshPermissionsAsync(cancellationToken);
+            if (!_isStorePrepared)
+                await PrepareStoreAsync(cancellationToken);
             _services.Context.RetryDelay = _services.Config.RetryBackoff;
             if (await TryWriteAllAsync(records, cancellationToken))
             {
@@ -159,6 +159,8 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         await Interleaving.ForEachAsync(_writers.Values, MaxConcurrentPartitions, async writer =>
         {
             await writer.BeginPutAsync(now, cancellationToken);
+            if (queues[writer.Partition].Count == 0)
+                await writer.CheckEndOfLogAsync(now, cancellationToken);
             await WriteQueueAsync(writer);
         });
         while (!isLate && queues.Values.Any(queue => queue.Count > 0))
@@ -203,11 +205,28 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         return !IsFull;
     }
 
-    private async Task RefreshPermissionsAsync(CancellationToken cancellationToken)
+    private async Task PrepareStoreAsync(CancellationToken cancellationToken)
     {
         if (_store is WebHdfsStore hdfs)
             await hdfs.RefreshPermissionsAsync(_services.Context.Logger, cancellationToken);
-        _hasRefreshedPermissions = true;
+        if (_store is IObjectStore)
+            await RequireConditionalWritesAsync(cancellationToken);
+        _isStorePrepared = true;
+    }
+
+    // Without them, a former owner of a partition could overwrite a commit.
+    private async Task RequireConditionalWritesAsync(CancellationToken cancellationToken)
+    {
+        var path = _services.Config.Layout.ProbeFile;
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            if (!await _services.Store.TryCreateAsync(path, "\n"u8.ToArray(), cancellationToken))
+                return;
+        }
+        throw new IOException(
+            $"The server ignores If-None-Match: it has created {path} twice. Without conditional writes, two tasks could overwrite each other's files. "
+                + "Upgrade the server, or set store.url to one that supports them."
+        );
     }
 
     // One attempt per partition, because a second timeout would exceed the time that a stop may take.

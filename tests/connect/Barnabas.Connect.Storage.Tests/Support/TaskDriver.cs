@@ -8,6 +8,7 @@ using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.ObjectStores;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Storage.Tests.Support;
@@ -34,6 +35,7 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
             TaskNumber = 0,
             Errants = isTolerant ? this : null,
             TopicIdOf = _ => TopicId,
+            LagOf = _ => Lag,
             WaitsFor = reason => WaitsFor = reason,
             Time = clock,
             Logger = this,
@@ -54,6 +56,8 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
     public long Position { get; set; }
 
     public Uuid TopicId { get; set; } = new(1, 1);
+
+    public long? Lag { get; set; }
 
     public string? WaitsFor { get; private set; }
 
@@ -105,6 +109,7 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
             OriginalPartition = _partition.Partition,
             Offset = offset,
             Timestamp = offset,
+            Fingerprint = Crc32C.Compute(Encoding.UTF8.GetBytes($"{value}")),
             Value = value,
             ValueSchema = (value as Struct)?.Schema,
         };

@@ -28,6 +28,7 @@ internal readonly record struct OffsetRange(
 /// <param name="ResumeOffset">The position of an adopting connector. It is below <see cref="NextOffset"/> while a rewound group fills a gap.</param>
 /// <param name="Extensions">The extensions of all files that the log accounts for, including those of earlier formats.</param>
 /// <param name="HasSuccessor">Whether another connector has resumed after these offsets, and can therefore be ahead.</param>
+/// <param name="Samples">The fingerprints of some records; see <see cref="ReplayCheck"/>. Null for files that 0.3.0 or Confluent's connector has written.</param>
 internal sealed record Progress(
     int Generation,
     IReadOnlyList<OffsetRange> Stored,
@@ -37,7 +38,8 @@ internal sealed record Progress(
     bool IsAdopted = false,
     long ResumeOffset = 0,
     IReadOnlyList<string>? Extensions = null,
-    bool HasSuccessor = false
+    bool HasSuccessor = false,
+    byte[]? Samples = null
 )
 {
     /// <summary>
@@ -51,10 +53,7 @@ internal sealed record Progress(
 
     public bool Covers(long offset) => offset < NextOffset && RangesContaining(offset).Any();
 
-    /// <summary>
-    /// Whether a record is a new one that reuses an offset after the Kafka log was truncated. The only evidence is its timestamp: a redelivered record cannot
-    /// be newer than all stored records.
-    /// </summary>
+    /// <summary>Whether a record has a stored offset but is newer than all stored records, so that it cannot be a redelivered one.</summary>
     public bool IsSupersededBy(long offset, long? timestamp) => offset < NextOffset && timestamp > MaxTimestampAt(offset);
 
     /// <summary>Whether all records of a file will be consumed again.</summary>
@@ -96,6 +95,7 @@ internal sealed record Progress(
             Generation = generation,
             Stored = [.. rewound.Stored.Select(range => range with { MaxTimestamp = range.MaxTimestamp ?? MaxTimestamp })],
             MaxTimestamp = 0,
+            Samples = ReplayCheck.Truncate(Samples, offset),
         };
     }
 

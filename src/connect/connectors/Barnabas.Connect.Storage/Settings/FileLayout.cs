@@ -34,6 +34,9 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
     /// <summary>The parent of all connectors' commit directories.</summary>
     public string CommitsDirectory => StorePaths.Join(StateRoot, "commits");
 
+    /// <summary>The object whose repeated creation shows whether a server supports conditional writes.</summary>
+    public string ProbeFile => StorePaths.Join(StateRoot, "conditional-write");
+
     /// <summary>
     /// Returns a topic's data directory. A transform can set the topic name to any text, so slashes in the name create subdirectories only if every segment is
     /// an ordinary directory name.

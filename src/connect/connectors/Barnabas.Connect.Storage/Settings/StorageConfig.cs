@@ -33,7 +33,11 @@ internal sealed class StorageConfig
         OpenStore = address.Open;
         OriginalLogsDirectory = flavor == SinkFlavor.Hdfs ? Directory("logs.dir") : null;
         var zone = Text("timezone") is { Length: > 0 } zoneId and not "UTC" ? JavaTimeZones.Parse("timezone", zoneId) : TimeZoneInfo.Utc;
-        Rotation = new(_values.GetInt("flush.size"), _values.GetLong("rotate.interval.ms"), _values.GetLong("rotate.schedule.interval.ms"), zone);
+        var interval = _values.GetLong("rotate.interval.ms");
+        Rotation = new(_values.GetInt("flush.size"), interval, _values.GetLong("rotate.schedule.interval.ms"), zone)
+        {
+            MaxAgeMs = interval > 0 || _values.IsGiven("rotate.schedule.interval.ms") ? -1 : RotationPolicy.DefaultMaxAgeMs,
+        };
         Partitioner = ParsePartitioner(zone);
         var extractor = ParseExtractor();
         RecordTime = Partitioner is TimePartitioner || Rotation.IntervalMs > 0 ? extractor : null;

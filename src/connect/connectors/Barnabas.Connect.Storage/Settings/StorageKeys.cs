@@ -27,7 +27,7 @@ internal static class StorageKeys
         .Add("s3.region", Text, "us-west-2", "The region of the bucket.", NonEmptyText)
         .Add("s3.part.retries", Int, "3", "How many times the S3 client retries a request before the status shows the failure.", AtLeast("0"))
         .Add("s3.path.style.access.enabled", Flag, "true", "Whether the bucket is in the URL's path instead of its host name.")
-        .Add("s3.send.digest", Flag, "false", "Whether uploads have a Content-MD5 header, which a bucket with Object Lock requires.")
+        .Add("s3.send.digest", Flag, "true", "Whether uploads have a Content-MD5 header, which a bucket with Object Lock requires.")
         .Add("s3.compression.type", Text, "none", "The compression of JSON, text and byte array files.", OneOfIgnoringCase("none", "gzip"))
         .Add("s3.compression.level", Int, "-1", "The gzip level; -1 for the default.", Between("-1", "9"))
         .Add("s3.ssea.name", Text, "", "The server-side encryption algorithm.", OneOf("", "AES256", "aws:kms"))
@@ -58,7 +58,8 @@ internal static class StorageKeys
             .Add("topics.dir", Text, "topics", "The directory that contains the topics' directories.")
             .Add("flush.size", Int, ConnectKey.Required, "The number of records of a Kafka partition after which its files are committed.", AtLeast("1"))
             .Add("rotate.interval.ms", Long, "-1", "The time span of a file, by timestamp.extractor. A partition that is idle for this long is also committed.")
-            .Add("rotate.schedule.interval.ms", Long, "-1", "Commits files at multiples of this interval after midnight in timezone.")
+            .Add("rotate.schedule.interval.ms", Long, "-1", "Commits files at multiples of this interval after midnight in timezone. If it is unset, and rotate.interval.ms is disabled, "
+ + "files are committed an hour after their first record.")
             .Add("retry.backoff.ms", Long, "5000", "The delay before a failed store operation is retried.", Between("0", "86400000"))
             .Add("file.delim", Text, "+", "The separator between the topic, the partition and the offsets in a file name.", NonEmptyText)
             .Add("filename.offset.zero.pad.width", Int, "10", "The minimum number of digits of an offset in a file name.", Between("0", "40"))
