@@ -62,7 +62,13 @@ internal sealed class S3Connection : IDisposable
 
     public string Name => $"s3://{Bucket}";
 
-    public async Task<T> RunAsync<T>(string action, string key, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken, bool isConditional = false)
+    public async Task<T> RunAsync<T>(
+        string action,
+        string key,
+        Func<CancellationToken, Task<T>> call,
+        CancellationToken cancellationToken,
+        bool isConditional = false
+    )
     {
         // An HTTP client or a proxy could resolve the dots, and address another prefix or bucket.
         if (key.Split('/').Contains(".."))

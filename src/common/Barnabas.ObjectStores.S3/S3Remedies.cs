@@ -19,7 +19,8 @@ internal sealed class S3Remedies(S3Options options)
 
     private string EncryptionRemedy => $"Set {Names.Encryption} to an algorithm that the server supports, or remove it to use the bucket's encryption";
 
-    private string ConditionsRemedy => $"The server must support conditional writes (If-None-Match and If-Match). Upgrade it, or set {Names.Endpoint} to one that does";
+    private string ConditionsRemedy =>
+        $"The server must support conditional writes (If-None-Match and If-Match). Upgrade it, or set {Names.Endpoint} to one that does";
 
     private string PermissionsRemedy =>
         $"Grant s3:ListBucket on the bucket {options.Bucket}, and "

@@ -174,7 +174,9 @@ internal sealed class S3Store : IObjectStore, IRangedStore
                 var response = await _s3.Client.CompleteMultipartUploadAsync(request, token);
                 return string.IsNullOrEmpty(response.ETag) ? throw new IOException("the server did not confirm the upload") : true;
             }
-            catch (AmazonS3Exception error) when (error is { StatusCode: HttpStatusCode.PreconditionFailed } or { ErrorCode: "NoSuchUpload" or "NoSuchKey" or "ConditionalRequestConflict" })
+            catch (AmazonS3Exception error)
+                when (error is { StatusCode: HttpStatusCode.PreconditionFailed } or { ErrorCode: "NoSuchUpload" or "NoSuchKey" or "ConditionalRequestConflict" }
+                )
             {
                 // After a conflict, S3 never completes this upload.
                 return false;

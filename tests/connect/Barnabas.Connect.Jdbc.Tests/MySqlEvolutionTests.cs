@@ -111,32 +111,24 @@ public sealed class MySqlEvolutionTests(MySqlServer server)
     }
 
     [Fact]
-    public async Task Converted_columns_keep_their_defaults_and_distinguish_all_keys()
+    public async Task The_statements_for_a_conversion_keep_defaults_and_distinguish_all_keys()
     {
         var database = await server.CreateDatabaseAsync(
-            "create table t (id int primary key, n int not null default 7, b text character set utf8mb4, d decimal(4,2), key (n)); insert into t values (1, 2, 'a', 1)"
+            "create table t (id int primary key, n int not null default 7, d decimal(4,2), key (n)); insert into t values (1, 2, 1)"
         );
-        await using var sink = await StartAsync(database, "auto.evolve=true", "insert.mode=upsert", "pk.mode=record_value", "pk.fields=id");
-        await sink.PutAsync(
-            CapturedRow(("id", Schema.String, "a"), ("n", Schema.String, "😀"), ("b", Schema.Bytes, new byte[] { 255 }), ("d", Schema.String, "1.5"))
+        await using var sink = await StartAsync(
+            database,
+            "auto.evolve=true",
+            "insert.mode=upsert",
+            "pk.mode=record_value",
+            "pk.fields=id",
+            "errors.tolerance=none"
         );
-        await sink.PutAsync(CapturedRow(("id", Schema.String, "A")), CapturedRow(("id", Schema.String, "01")));
-        Assert.Equal(
-            ["01|7|NULL|NULL", "1|2|61|1.00", "A|7|NULL|NULL", "a|😀|FF|1.50"],
-            await database.QueryAsync("select id, n, hex(b), d from t order by id")
-        );
-    }
-
-    [Fact]
-    public async Task A_conversion_that_the_server_rejects_waits_with_its_statement()
-    {
-        var database = await server.CreateDatabaseAsync("create table t (id int primary key); create table child (id int, foreign key (id) references t (id))");
-        await using var sink = await StartAsync(database, "auto.evolve=true");
-        var row = CapturedRow(("id", Schema.String, "007"));
-        var error = await Assert.ThrowsAsync<Errors.RetriableException>(() => sink.PutAsync(row));
-        await database.QueryAsync("drop table child; " + error.Message.Split("manually: ")[1]);
-        await sink.PutAsync(row);
-        Assert.Equal(["007"], await database.QueryAsync("select id from t"));
+        var row = CapturedRow(("id", Schema.String, "a"), ("n", Schema.String, "😀"), ("d", Schema.String, "1.5"));
+        for (var column = 0; column < 2; column++)
+            await database.QueryAsync((await Assert.ThrowsAsync<Errors.RetriableException>(() => sink.PutAsync(row))).Message.Split("manually: ")[1]);
+        await sink.PutAsync(row, CapturedRow(("id", Schema.String, "A")), CapturedRow(("id", Schema.String, "01")));
+        Assert.Equal(["01|7|NULL", "1|2|1.00", "A|7|NULL", "a|😀|1.50"], await database.QueryAsync("select id, n, d from t order by id"));
     }
 
     [Fact]
@@ -188,6 +180,24 @@ public sealed class MySqlEvolutionTests(MySqlServer server)
         }
         await sink.PutRecordsAsync(records);
         Assert.Equal(["2"], await database.QueryAsync("select count(*) from t"));
+    }
+
+    [Theory]
+    [InlineData("insert")]
+    [InlineData("upsert")]
+    public async Task A_reused_Kafka_offset_waits_with_a_statement_that_keeps_both_rows(string mode)
+    {
+        var database = await server.CreateDatabaseAsync();
+        await using var sink = await StartAsync(database, "auto.create=true", "pk.mode=kafka", $"insert.mode={mode}");
+        await PutAsync("a");
+        await PutAsync("a");
+        await database.QueryAsync((await Assert.ThrowsAsync<Errors.RetriableException>(() => PutAsync("A"))).Message.Split("topic name: ")[1]);
+        await PutAsync("A");
+        Assert.Equal(["A", "a"], await database.QueryAsync("select v from t order by __connect_topic"));
+        Assert.Empty(sink.Rejected);
+
+        Task PutAsync(string value) =>
+            sink.PutRecordsAsync(sink.Record(Row(("v", Schema.String, value), ("at", LogicalTypes.TimestampSchema, DateTime.UnixEpoch))) with { Offset = 0 });
     }
 
     [Fact]

@@ -39,14 +39,9 @@ public sealed class MySqlPlainJsonTests(MySqlServer server)
     {
         var database = await server.CreateDatabaseAsync("create table t (id int, b boolean, at datetime, extra json)");
         await using var sink = await TestSink.StartAsync(database, "overflow.column.name=extra", "auto.evolve=true");
-        await PutAsync(
-            sink,
-            """{"id":1,"b":"true","at":"2024/04/22 05:00+09:00"}""",
-            """{"id":2,"b":"false","at":"24/04/22 05:00+09"}""",
-            """{"id":3,"😀":1,"fw":"2"}"""
-        );
+        await PutAsync(sink, """{"id":1,"b":"true","at":"2024/04/22 05:00+09:00"}""", """{"id":2,"b":"false","at":"soon"}""", """{"id":3,"😀":1,"fw":"2"}""");
         Assert.Equal(
-            ["1 2024-04-21 20:00:00", "0 24/04/22 05:00+09", "2"],
+            ["1 2024-04-21 20:00:00", "0 soon", "2"],
             await database.QueryAsync("select concat_ws(' ', b, at, fw, json_value(extra, '$.at')) from t order by id")
         );
         Assert.Equal(["2", "3"], await database.QueryAsync("select concat(id) from t where extra is not null order by id"));
@@ -80,7 +75,7 @@ public sealed class MySqlPlainJsonTests(MySqlServer server)
     [InlineData("tinyint unsigned", "-1")]
     [InlineData("varchar(3)", "\"abcd\"")]
     [InlineData("char(3)", "\"abcd\"")]
-    [InlineData("enum('on')", "\"off\"")]
+    [InlineData("double", "9007199254740993")]
     [InlineData("datetime", "\"n/a\"")]
     public async Task A_value_that_does_not_fit_is_a_bad_record_unless_it_can_overflow(string type, string json)
     {

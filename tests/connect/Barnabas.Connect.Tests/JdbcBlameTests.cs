@@ -21,11 +21,7 @@ public sealed class JdbcBlameTests(PostgreSql server)
     private static readonly (string Break, string Repair)[] Faults =
     [
         ("alter table t detach partition part", "alter table t attach partition part for values from (0) to (9)"),
-        ("alter table t add extra int not null default 0; alter table t alter extra drop default", "alter table t drop extra"),
-        ("alter table audit add constraint broken check (id is null) not valid", "alter table audit drop constraint broken"),
         ("alter table audit rename to gone", "alter table gone rename to audit"),
-        ("alter table t add serial int; alter table t alter serial set default txid_current() + 3000000000", "alter table t drop serial"),
-        ("alter table t add extra int default -1, add constraint bad check (extra > 0) not valid", "alter table t drop extra"),
         ("alter table t rename to gone", "alter table gone rename to t"),
     ];
 
@@ -33,18 +29,13 @@ public sealed class JdbcBlameTests(PostgreSql server)
     private static readonly (string Field, object? Value)[] Defects = [("id", -1L), ("id", "text"), ("id", 3_000_000_000L), ("day", null), ("words", "a:x")];
 
     [Fact]
-    public async Task A_sequence_behind_the_table_blocks_the_sink()
+    public async Task A_constraint_violation_is_a_bad_record_even_if_a_default_causes_it()
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(database, "create table t(id serial primary key, v int); insert into t select generate_series(1, 100), 0");
-        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true, ("max.retries", "1000"), ("auto.evolve", "true"));
-        var schema = SchemaBuilder.Struct().Field("v", Schema.Float64).Build();
-        List<SinkRecord> records = [sink.Record("t", null) with { ValueSchema = schema, Value = new Struct(schema).Put("v", 20.5) }];
-
-        Assert.Contains("setval", (await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync(records))).Message, StringComparison.Ordinal);
-        await PostgreSql.ExecuteAsync(database, "select setval('t_id_seq', 100)");
-        await sink.PutAsync(records);
-        Assert.Equal("20.5", await PostgreSql.QueryAsync(database, "select v::text from t where id > 100"));
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: false);
+        var error = await Assert.ThrowsAsync<ConnectException>(() => sink.PutAsync("t", JdbcSink.Row(("v", Schema.Int32, 1))));
+        Assert.Matches("offset=0.*23505.*t_pkey", error.Message);
     }
 
     [Fact]

@@ -53,13 +53,13 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
             ("date", micros, 1_000_000L, "timestamp without time zone 1970-01-01 00:00:01"),
             ("timestamptz(0)", zoned, "1970-01-01T00:00:00.000Z", "timestamp(0) with time zone"),
             ("timestamptz(0)", zoned, "1970-01-01T00:00:00.5Z", "timestamp(6) with time zone"),
-            ("int", Schema.String, "text", "text text"),
-            ("int", Schema.String, "06236", "text 06236"),
-            ("bigint", Schema.String, "+8210", "text +8210"),
+            ("int", Schema.String, "N/A", "integer rejected"),
+            ("int", Schema.String, "06236", "integer rejected"),
+            ("bigint", Schema.String, "+8210", "bigint rejected"),
             ("int", Schema.String, "-6236", "integer -6236"),
             ("int", Schema.String, "3000000000", "bigint 3000000000"),
             ("int", Schema.String, "__debezium_unavailable_value", "integer rejected"),
-            ("int[]", SchemaBuilder.Array(Schema.String).Build(), new List<object?> { "1", "01" }, "text[] {1,01}"),
+            ("int[]", SchemaBuilder.Array(Schema.String).Build(), new List<object?> { "1", "01" }, "integer[] rejected"),
             ("int[]", Schema.String, "{1}", "integer[] {1}"),
             ("numeric(4,2)", Schema.String, "1.500", "numeric(4,2) 1.50"),
             ("numeric(4,2)", Schema.String, "NaN", "numeric(4,2) NaN"),
@@ -67,16 +67,17 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
             ("numeric(4,2)", Schema.Float64, 1.25, "numeric(4,2) 1.25"),
             ("float8", Number(6, 2), BigDecimal.Parse("0.10"), "double precision 0.1"),
             ("boolean", Schema.Int16, (short)1, "boolean true"),
-            ("boolean not null default true", Schema.Int32, 2, "integer! 2"),
+            ("boolean not null default true", Schema.Int32, 2, "boolean! rejected"),
             ("boolean", Schema.String, "yes", "boolean true"),
             ("uuid", Schema.String, "A0EEBC99-9c0b-4ef8-bb6d-6bb9bd380a11", "uuid a0eebc99"),
-            ("uuid", Schema.String, "user-1", "text user-1"),
+            ("uuid", Schema.String, "user-1", "uuid rejected"),
             ("timestamp", Schema.String, "May 4, 2024", "timestamp without time zone 2024-05-04"),
-            ("date", Schema.String, "A-1", "text A-1"),
+            ("date", Schema.String, "A-1", "date rejected"),
             ("jsonb", Schema.String, "[1]", "jsonb [1]"),
-            ("jsonb", Schema.String, "{a}", "text {a}"),
+            ("jsonb", Schema.String, "{a}", "jsonb rejected"),
             ("bytea", Schema.String, @"\x61", @"bytea \x61"),
-            ("bytea", Schema.String, @"a\b", @"text a\b"),
+            ("varchar(2)", Schema.Int32, 123, "character varying 123"),
+            ("float8", Schema.Int64, 1234567890123456800L, "numeric 1234567890123456800"),
             ("short", Schema.String, "abc", "short rejected"),
         ];
         var (url, database) = await server.CreateDatabaseAsync();
@@ -106,16 +107,16 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
     }
 
     [Fact]
-    public async Task A_column_that_cannot_be_widened_rounds_as_before_but_rejects_no_record()
+    public async Task A_column_that_cannot_be_widened_neither_rounds_nor_rejects_a_record()
     {
         var (url, database) = await CreateAsync("create table t(v numeric(4,2)); create view report as table t");
         await using var sink = await StartAsync(url, isTolerant: true, Evolve, ("max.retries", "100"));
-        await sink.PutAsync("t", Row(("v", Number(10, 3), BigDecimal.Parse("1.001"))));
+        await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync("t", Row(("v", Number(10, 3), BigDecimal.Parse("1.001")))));
         List<SinkRecord> records = [sink.Record("t", Row(("v", Number(10, 3), BigDecimal.Parse("100.001"))))];
         Assert.Contains("TYPE DECIMAL(10,3)", (await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync(records))).Message);
         await PostgreSql.ExecuteAsync(database, "drop view report");
         await sink.PutAsync(records);
-        Assert.Equal("1.000 100.001", await PostgreSql.QueryAsync(database, "select string_agg(v::text, ' ' order by v) from t"));
+        Assert.Equal("100.001", await PostgreSql.QueryAsync(database, "select string_agg(v::text, ' ' order by v) from t"));
         Assert.Empty(sink.Rejected);
     }
 
@@ -143,12 +144,17 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
     }
 
     [Fact]
-    public async Task A_converted_column_keeps_its_default_and_its_days_in_the_database_time_zone()
+    public async Task A_changed_column_keeps_its_default_and_its_days_in_the_database_time_zone()
     {
         var (url, database) = await CreateAsync("create table t(v bool default true, d date); insert into t values (false, '2024-01-01')");
         var zoned = SchemaBuilder.OfType(SchemaType.String).Named("io.debezium.time.ZonedTimestamp").Build();
         await using var sink = await StartAsync(url, isTolerant: false, Evolve, ("db.timezone", "Asia/Seoul"));
-        await sink.PutAsync("t", CapturedRow(("v", Schema.Int32, 2), ("d", zoned, "2024-01-01T01:00:00Z")));
+        var row = CapturedRow(("v", Schema.Int32, 2), ("d", zoned, "2024-01-01T01:00:00Z"));
+        await PostgreSql.ExecuteAsync(
+            database,
+            (await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync("t", row))).Message.Split("manually: ")[1]
+        );
+        await sink.PutAsync("t", row);
         await sink.PutAsync("t", CapturedRow(("d", SchemaBuilder.OfType(SchemaType.Int32).Named("io.debezium.time.Date").Build(), 19723)));
         Assert.Equal(
             "0 00:00:00,1 00:00:00,2 10:00:00",
@@ -157,27 +163,25 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
     }
 
     [Theory]
-    [InlineData(true, "06236", "waits")]
-    [InlineData(true, "A-1", "waits")]
-    [InlineData(false, "06236", "waits")]
-    [InlineData(false, "A-1", "rejects")]
-    public async Task A_conversion_that_the_sink_cannot_apply_is_reported_with_its_statement(bool evolves, string text, string outcome)
+    [InlineData(true, "06236")]
+    [InlineData(true, "N/A")]
+    [InlineData(false, "06236")]
+    [InlineData(false, "N/A")]
+    public async Task A_number_column_becomes_text_only_through_the_statement_in_the_status(bool isTolerant, string text)
     {
         const string Statement = "ALTER TABLE public.t ALTER COLUMN \"v\" TYPE TEXT";
-        var (url, database) = await CreateAsync("create table t(v int); create view report as table t");
-        await using var sink = await StartAsync(url, isTolerant: true, ("auto.evolve", $"{evolves}"), ("max.retries", "100"));
+        var (url, database) = await CreateAsync("create table t(v int)");
+        await using var sink = await StartAsync(url, isTolerant, Evolve);
         var row = CapturedRow(("v", Schema.String, text));
-        if (outcome == "waits")
-            Assert.EndsWith(Statement, (await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync("t", row))).Message);
-        else
-            await sink.PutAsync("t", row);
-        Assert.Contains(sink.Log.Warnings, line => line.Contains(Statement, StringComparison.Ordinal));
-        Assert.Equal(outcome == "rejects" ? [true] : [], sink.Rejected.Select(rejected => rejected.Reason.EndsWith(Statement, StringComparison.Ordinal)));
-        Assert.Equal(0L, await PostgreSql.QueryAsync(database, "select count(*) from t"));
+        var error = await Record.ExceptionAsync(() => sink.PutAsync("t", row, CapturedRow(("v", Schema.String, "7"))));
+        Assert.EndsWith(Statement, isTolerant ? sink.Warning : Assert.IsType<RetriableException>(error).Message);
+        Assert.Equal(isTolerant ? [sink.Warning] : [], sink.Rejected.Select(rejected => rejected.Reason));
+        Assert.Equal(isTolerant ? 7L : 0L, await PostgreSql.QueryAsync(database, "select coalesce(sum(v), 0) from t"));
 
-        await PostgreSql.ExecuteAsync(database, $"drop view report; truncate t; {Statement}");
+        await PostgreSql.ExecuteAsync(database, $"truncate t; {Statement}");
         await sink.PutAsync("t", row);
         Assert.Equal(text, await PostgreSql.QueryAsync(database, "select v from t"));
+        Assert.Null(sink.Warning);
     }
 
     [Fact]
@@ -237,13 +241,13 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
             "schemaless absent" => sink.Record("t", null) with { Value = new Dictionary<object, object?> { ["id"] = 1L } },
             _ => sink.Record("t", Row(("id", Schema.Int32, 1), ("v", Schema.OptionalInt32, kind is "optional" or "excluded" ? 1 : null))),
         };
-        if (kind is "excluded" or "schemaless absent")
+        if (kind == "excluded")
             await Assert.ThrowsAnyAsync<RetriableException>(() => sink.PutAsync([record]));
         else
             await sink.PutAsync([record]);
         Assert.Equal(expected, await PostgreSql.QueryAsync(database, Column));
         Assert.Equal(kind is "dropped" or "null" or "optional" or "trigger" ? 1L : 0L, await PostgreSql.QueryAsync(database, "select count(*) from t"));
-        Assert.Equal(kind is "schemaless null" or "key" or "disabled" ? 1 : 0, sink.Rejected.Count);
+        Assert.Equal(kind is "schemaless null" or "schemaless absent" or "key" or "disabled" ? 1 : 0, sink.Rejected.Count);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class JdbcPlainJsonTests(PostgreSql server) : IDisposable
     [InlineData("real", "23.456789123", "23.456789", 1)]
     [InlineData("real", "21.7", "21.7", 0)]
     [InlineData("real", "1e-60", "0", 1)]
-    [InlineData("float8", "9007199254740993", "9.007199254740992e+15", 1)]
+    [InlineData("float8", "9007199254740994", "9.007199254740994e+15", 0)]
     [InlineData("float8", "\"NaN\"", "NaN", 0)]
     [InlineData("int", "24.0", "24", 0)]
     [InlineData("bool", "\"yes\"", "true", 0)]
@@ -59,6 +59,12 @@ public sealed class JdbcPlainJsonTests(PostgreSql server) : IDisposable
     [InlineData("smallint", "40000")]
     [InlineData("numeric(4,2)", "99.999")]
     [InlineData("real", "1e300")]
+    [InlineData("real", "16777217")]
+    [InlineData("float8", "9007199254740993")]
+    [InlineData("float8", "1234567890123456800")]
+    [InlineData("float8", "\"18446744073709551617\"")]
+    [InlineData("numeric(2,-3)", "12345")]
+    [InlineData("bool", "\"maybe\"")]
     [InlineData("float8", "\"offline\"")]
     [InlineData("float8", "\"\"")]
     [InlineData("float8", "\"12 V\"")]
@@ -83,6 +89,33 @@ public sealed class JdbcPlainJsonTests(PostgreSql server) : IDisposable
         await using var sink = await JdbcSink.StartAsync(url, isTolerant: false, Overflow);
         await PutAsync(sink, records);
         Assert.Equal("1;2 kept t;3", await RowsAsync(database, $$"""concat_ws(' ', id, note, v, extra = '{"v":{{json}}}')"""));
+    }
+
+    [Fact]
+    public async Task A_value_that_only_the_database_can_judge_is_a_bad_record_despite_an_overflow_column()
+    {
+        var (url, database) = await CreateAsync("create type mood as enum ('ok'); create table t(v mood, extra jsonb)");
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true, Overflow);
+        await PutAsync(sink, """{"v":"other"}""", """{"v":"ok"}""");
+        Assert.Contains("22P02", Assert.Single(sink.Rejected).Reason);
+        Assert.Equal("ok", await RowsAsync(database, "concat(v, extra)"));
+    }
+
+    [Fact]
+    public async Task A_value_with_a_schema_is_not_rounded_except_below_milliseconds()
+    {
+        var (url, database) = await CreateAsync("create table t(f float8, r real, n numeric(4,2), s timestamp(0), ms timestamp(3))");
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true);
+        await sink.PutAsync(
+            "t",
+            JdbcSink.Row(("f", Schema.Int64, 9007199254740993L)),
+            JdbcSink.Row(("r", Schema.Float64, 0.123456789)),
+            JdbcSink.Row(("n", Schema.Float64, 1.255)),
+            JdbcSink.Row(("s", LogicalTypes.TimestampSchema, DateTime.UnixEpoch.AddMilliseconds(1))),
+            JdbcSink.Row(("n", Schema.Float64, 1.25), ("ms", Schema.String, "2024-01-01 00:00:00.1231"))
+        );
+        Assert.Equal([0L, 1, 2, 3], sink.Rejected.Select(row => row.Offset));
+        Assert.Equal("1.25 2024-01-01 00:00:00.123", await RowsAsync(database, "concat_ws(' ', n, ms)"));
     }
 
     [Theory]
@@ -259,7 +292,7 @@ public sealed class JdbcPlainJsonTests(PostgreSql server) : IDisposable
             do $$ begin execute format('alter database %I set timezone = %L', current_database(), 'America/Denver'); end $$
             """
         );
-        await using var sink = await JdbcSink.StartAsync(url, isTolerant: false, ("db.timezone", zone), Overflow);
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true, ("db.timezone", zone), Overflow);
         foreach (var (id, (text, utc)) in TimeTexts.In(hours, isYearFirst: false).Index())
         {
             var quoted = $"\\\"{text}\\\"";

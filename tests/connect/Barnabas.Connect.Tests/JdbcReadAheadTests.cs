@@ -4,7 +4,7 @@ using Barnabas.Connect.Tests.Support;
 
 namespace Barnabas.Connect.Tests;
 
-/// <summary>A row whose fault is undecided does not block the rows after it.</summary>
+/// <summary>Rows that wait for a partition or for their parent.</summary>
 public sealed class JdbcReadAheadTests(PostgreSql server) : IAsyncDisposable
 {
     private const string Partitioned = """
@@ -20,19 +20,11 @@ public sealed class JdbcReadAheadTests(PostgreSql server) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _connect?.DisposeAsync() ?? default;
 
-    [Theory]
-    [InlineData("create table t(id int, v int not null)", """{"id":0}""", """{"id":1,"v":1}""")]
-    [InlineData(Partitioned, """{"id":0,"at":"1970-01-01T00:00:05Z"}""", """{"id":1,"at":"2027-01-04T00:00:00Z"}""")]
-    [InlineData(Partitioned, """{"id":0,"at":4102444800000}""", """{"id":1,"at":1799020800000}""")]
-    public async Task A_bad_first_row_is_dead_lettered_when_a_valid_row_follows(string table, string bad, string valid)
+    [Fact]
+    public async Task A_first_row_without_a_required_field_is_dead_lettered()
     {
-        await StartAsync(table, [bad]);
-        await WaitForReasonAsync("rejects the record");
-
-        await _connect.ProduceAsync("t", valid);
-
-        await WaitForRowsAsync("1");
-        Assert.Equal([bad], await _connect.ReadValuesAsync("dead", 1));
+        await StartAsync("create table t(id int, v int not null)", ["""{"id":0}"""]);
+        Assert.Equal(["""{"id":0}"""], await _connect.ReadValuesAsync("dead", 1));
     }
 
     [Fact]

@@ -50,8 +50,9 @@ public sealed class JdbcSchemalessTests(PostgreSql server)
     [Theory]
     [InlineData("create table t(id int) partition by range(id)", "no partition")]
     [InlineData("create table t(id int, n smallserial); select setval('t_n_seq', 32767)", "maximum value")]
+    [InlineData("create table t(id int) partition by list(id)", "PARTITION OF public.t DEFAULT")]
     [InlineData("create materialized view t as select 1 id", "materialized view")]
-    [InlineData("create table t(id int, dropped int not null)", "The records lack that column")]
+    [InlineData("create table t(id int, dropped int not null)", "ALTER COLUMN \"dropped\" DROP NOT NULL")]
     [InlineData(
         "create table t(id int); create function f() returns trigger language plpgsql as 'begin perform gone(); end'; create trigger f before insert on t for each row execute function f()",
         "gone()"

@@ -105,7 +105,9 @@ public static partial class Coercion
             if (NumberOf(RoundedNumbers.FindExact(value) ?? value) is not { } number)
                 return Fit.Mismatch;
             var unscaled = Round(number, scale ?? number.Scale, out var isExact);
-            return BigInteger.Abs(unscaled) >= limit || (!isExact && IsInteger(value)) ? Fit.Mismatch : Set(ref value, new BigDecimal(unscaled, scale ?? number.Scale), isExact);
+            return BigInteger.Abs(unscaled) >= limit || (!isExact && IsInteger(value))
+                ? Fit.Mismatch
+                : Set(ref value, new BigDecimal(unscaled, scale ?? number.Scale), isExact);
         };
     }
 

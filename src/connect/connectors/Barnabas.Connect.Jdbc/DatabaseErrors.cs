@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
-using Npgsql;
 
 namespace Barnabas.Connect.Jdbc;
 
@@ -14,8 +13,6 @@ internal static class DatabaseErrors
     public static bool LacksObjectOrPermission(DbException error) =>
         error switch
         {
-            // A row-level security policy has rejected a row, with the SQLSTATE of a missing permission.
-            PostgresException { Routine: "ExecWithCheckOptions" } => false,
             SqliteException => Array.Exists(SqliteMissing, text => error.Message.Contains(text, StringComparison.Ordinal)),
             MySqlException mySql => mySql.Number is 1044 or 1049 or 1054 or 1142 or 1143 or 1146 or 1227 or 1356 or 1370,
             _ => error.SqlState is "3D000" or "3F000" or "42501" or "42P01" or "42703" or "42S02" or "42S22",

@@ -114,7 +114,8 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     public void EndPut() => _handled = 0;
 
     /// <summary>Returns those of the partition's records in an unfinished put that are stored or skipped.</summary>
-    public IEnumerable<SinkRecord> SelectDurable(IEnumerable<SinkRecord> records) => _batch is null && _replay.FirstUnverified is null ? records.Take(_handled) : [];
+    public IEnumerable<SinkRecord> SelectDurable(IEnumerable<SinkRecord> records) =>
+        _batch is null && _replay.FirstUnverified is null ? records.Take(_handled) : [];
 
     /// <exception cref="ConnectException">The record is bad, and errors are not tolerated.</exception>
     public async ValueTask WriteAsync(SinkRecord record, long now, CancellationToken cancellationToken)

@@ -4,11 +4,9 @@ using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Tests.Support;
 
-/// <summary>Changes of a source column's type, as one row before and one after them. The first is the key's.</summary>
+/// <summary>Changes of a source column's type within its kind, as one row before and one after them. The first is the key's.</summary>
 internal static partial class TypeChanges
 {
-    private const string Uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11";
-
     public static string Columns => string.Join(", ", All(isAvro: false).Select((_, index) => NameOf(index)));
 
     /// <summary>Returns the batches of each order of delivery, with Debezium's time types and with Avro's.</summary>
@@ -46,7 +44,7 @@ internal static partial class TypeChanges
 
     private static (Sample Old, Sample New)[] All(bool isAvro)
     {
-        var (integer, flag, text) = (new Sample(Schema.Int32, 1234, "1234"), new Sample(Schema.Boolean, true, "1"), Text("A-1"));
+        var integer = new Sample(Schema.Int32, 1234, "1234");
         var (cents, real) = (Number(10, "1.55"), new Sample(Schema.Float64, 0.123456789012, "0.123456789012"));
         var day = isAvro ? Connect(LogicalTypes.DateSchema, "2024-02-02") : new(Named(SchemaType.Int32, "time.Date"), 19755, "2024-02-02");
         var millis = isAvro
@@ -60,11 +58,10 @@ internal static partial class TypeChanges
             }
             : new(Named(SchemaType.Int32, "time.Time"), 1500, "00:00:01.5");
         var zoned = new Sample(Named(SchemaType.String, "time.ZonedTimestamp"), "2024-01-01T09:00:00.123456Z", "2024-01-01 09:00:00.123456");
-        var uuid = new Sample(Named(SchemaType.String, "data.Uuid"), Uuid, Uuid);
         var anyScale = SchemaBuilder.Struct().Named("io.debezium.data.VariableScaleDecimal").Field("scale", Schema.Int32).Field("value", Schema.Bytes).Build();
         return
         [
-            (integer, uuid),
+            (integer, new(Schema.Int64, 6_000_000_000, "6000000000")),
             (new(Schema.Int16, (short)7, "7"), new(Schema.Int32, 70_000, "70000")),
             (integer, new(Schema.Int64, 5_000_000_000, "5000000000")),
             (integer, cents),
@@ -81,17 +78,6 @@ internal static partial class TypeChanges
             (millis, micros),
             (micros, zoned),
             (clock, new(Micros("time", "time.MicroTime"), 1_000_001L, "00:00:01.000001")),
-            (day, clock),
-            (integer, Text("06236")),
-            (integer, text),
-            (cents, Text("+82")),
-            (real, text),
-            (flag, Text("maybe")),
-            (flag, integer),
-            (uuid, text),
-            (day, text),
-            (micros, text),
-            (clock, text),
         ];
 
         Schema Micros(string avroType, string name) =>
@@ -126,7 +112,7 @@ internal static partial class TypeChanges
     }
 
     // The type that a column ends with depends on the database and on the first record.
-    private static string Normalize(string text) => text == "true" ? "1" : Padding().Replace(text.Replace('T', ' '), "");
+    private static string Normalize(string text) => Padding().Replace(text.Replace('T', ' '), "");
 
     [GeneratedRegex(@"(Z|\+00)$| 00:00:00(\.0+)?(?=(\+00)?$)|\.0+$|(?<=\.[0-9]*[1-9])0+$")]
     private static partial Regex Padding();

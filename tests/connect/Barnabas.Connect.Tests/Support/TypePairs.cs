@@ -102,7 +102,7 @@ internal sealed partial class TypePairs(Func<string, Task> execute, Func<string[
                 return null;
             if (!errors.Add(error))
                 return $"{error} (repeated after: {string.Join(" | ", errors)})";
-            if (error.Split("copy the table again: ") is [_, var statements])
+            if (error.Split(["copy the table again: ", " manually: "], StringSplitOptions.None) is [_, var statements])
                 await execute(statements);
             else if (mayReject && error.Contains("the type of the column v0", StringComparison.Ordinal))
                 await execute(toText);

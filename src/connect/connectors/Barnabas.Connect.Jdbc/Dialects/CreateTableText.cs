@@ -56,9 +56,7 @@ internal sealed partial class CreateTableText
     public string DefinitionWith(string type)
     {
         var last = _tokens.Skip(2).TakeWhile(token => token.Value is "(" or ")" or "unsigned" or "zerofill").LastOrDefault(_tokens[1]);
-        var attributes = _statement[(last.Index + last.Length).._end];
-        var isBinary = type.Split('(')[0] is "VARBINARY" or "LONGBLOB";
-        return $"{_tokens[0].Value} {type}{(isBinary ? CharacterSet().Replace(attributes, "") : attributes)}";
+        return $"{_tokens[0].Value} {type}{_statement[(last.Index + last.Length).._end]}";
     }
 
     private static bool Is(Match token, string keyword) => token.Value.Equals(keyword, StringComparison.OrdinalIgnoreCase);
@@ -70,9 +68,6 @@ internal sealed partial class CreateTableText
             [var quote and ('"' or '`' or '\''), .. var inner, _] => inner.Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal),
             _ => name,
         };
-
-    [GeneratedRegex(@"^( CHARACTER SET \w+)?( COLLATE \w+)?")]
-    private static partial Regex CharacterSet();
 
     [GeneratedRegex(@"'(?:[^'\\]|\\.|'')*'" + OtherTokens, RegexOptions.Singleline)]
     private static partial Regex MySqlTokens();

@@ -272,6 +272,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         {
             IsGenerated = column.IsGenerated,
             IsIdentity = column.IsAutoIncrement,
+            IsRequired = column is { IsNullable: false, Default: null, IsAutoIncrement: false, IsGenerated: false },
             IsNotNull = !column.IsNullable,
             IsKey = column.IsPrimaryKey,
             DeclaredType = column.SqlType,

@@ -41,6 +41,7 @@ internal sealed partial class SqliteSink(TimeZoneInfo zone) : ISinkDialect, ICol
                 new TargetColumn(reader.GetString(0), reader.GetString(1).ToUpperInvariant())
                 {
                     IsGenerated = reader.GetInt64(2) > 1,
+                    IsRequired = reader.GetBoolean(4) && standard == "NULL" && reader.GetInt64(2) <= 1 && !reader.GetBoolean(7),
                     IsNotNull = reader.GetBoolean(4),
                     IsKey = reader.GetBoolean(7),
                     DefaultSql = PlainDefault().IsMatch(standard) ? standard : null,

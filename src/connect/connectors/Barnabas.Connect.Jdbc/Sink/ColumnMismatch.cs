@@ -5,9 +5,8 @@ using Barnabas.Connect.Jdbc.Dialects;
 namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>
-/// Lists the kinds of fields whose meaning a column keeps. Any other pair is a mismatch, such as a time in a numeric column, unless
-/// <see cref="ColumnConversion"/> finds a type for it. The sink does not resolve a mismatch, because the column may store epoch times on purpose, and
-/// its values have no counterpart in the field's type. Performs no I/O.
+/// Lists the kinds of fields whose meaning a column keeps. Any other pair is a mismatch, such as a time in a numeric column. The sink does not resolve a
+/// mismatch, because the column may store epoch times on purpose, and its values have no counterpart in the field's type. Performs no I/O.
 /// </summary>
 internal static class ColumnMismatch
 {
@@ -26,6 +25,8 @@ internal static class ColumnMismatch
             return null;
         if (kind == FieldKind.Text && !isArray && (TypeKinds.Of(column) is ColumnKind.Date or ColumnKind.Time || column.TypeName == "interval"))
             return value => value is string text && !KeepsText(column, schema, text);
+        if (kind == FieldKind.Bytes && TypeKinds.Of(column) == ColumnKind.Uuid)
+            return value => value is not byte[] { Length: 16 };
         return Keeps(column, ElementOf(schema), isArray && column.Delimiter is null ? FieldKind.Nested : kind, mayWiden) ? null : _ => true;
     }
 
@@ -50,7 +51,7 @@ internal static class ColumnMismatch
                 || (field == FieldKind.Duration && mayWiden),
             (ColumnKind.Boolean or ColumnKind.Integer or ColumnKind.Fraction, _) => field is FieldKind.Boolean or FieldKind.Number or FieldKind.Text,
             (ColumnKind.Json, _) => field is FieldKind.Boolean or FieldKind.Number or FieldKind.Text or FieldKind.Nested,
-            (ColumnKind.Uuid, _) => field is FieldKind.Text or FieldKind.Bytes,
+            (ColumnKind.Uuid, _) => field == FieldKind.Text,
             (_, "date") => field is FieldKind.Date or FieldKind.Text || (field == FieldKind.Timestamp && mayWiden),
             (ColumnKind.Date, _) => field is FieldKind.Date or FieldKind.Timestamp or FieldKind.Text,
             (ColumnKind.Time, _) => field is FieldKind.Time or FieldKind.Text,

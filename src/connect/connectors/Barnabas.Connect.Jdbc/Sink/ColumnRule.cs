@@ -9,20 +9,19 @@ namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>
 /// Applies the <see cref="Coercion"/> table to a database column, which would otherwise round or truncate values without an error. Text that only the
-/// database can judge, such as <c>infinity</c> or a UUID, is passed on. Performs no I/O.
+/// database can judge, such as <c>infinity</c> or an enum label, is passed on. Performs no I/O.
 /// </summary>
 internal sealed partial class ColumnRule
 {
     private const int MaxNameBytes = 63;
     private const int DefaultTimeDigits = 6;
-    private const int SqliteTimeDigits = 3;
-
-    private static readonly Coercer Int64 = Coercion.Integer(long.MinValue, long.MaxValue);
+    private const int MillisecondDigits = 3;
 
     private readonly WriteColumn _column;
     private readonly JdbcSinkConfig _config;
     private readonly bool _isSqlite;
     private readonly bool _isMySql;
+    private readonly bool _isServer;
     private readonly bool _isPlain;
     private readonly bool _isListedTime;
     private readonly bool _passesMismatches;
@@ -33,31 +32,36 @@ internal sealed partial class ColumnRule
     private ColumnRule(WriteColumn column, bool isListedTime, ISinkDialect dialect, JdbcSinkConfig config)
     {
         (_column, _config, _isSqlite, _isMySql) = (column, config, dialect is SqliteSink, dialect is MySqlSink);
+        _isServer = dialect is PostgreSqlSink or MySqlSink;
         _isPlain = column.Schema.Name == AnyValue.Name;
         _isListedTime = isListedTime;
         // SQLite stores any value in any column, and a plugin's type names can have other meanings.
-        _passesMismatches = dialect is not (PostgreSqlSink or MySqlSink) && config.Json.OverflowColumn is null;
+        _passesMismatches = !_isServer && config.Json.OverflowColumn is null;
         _kind = _isListedTime ? Kind.Timestamp : KindOf(column.Target, _isSqlite, config.Json.Unit);
         Converts = _isPlain || ConvertsDeclared();
         var sizes = Sizes().Match(column.Target.Cast);
         int? Size(int group) => sizes.Groups[group].Success ? int.Parse(sizes.Groups[group].ValueSpan, CultureInfo.InvariantCulture) : null;
-        _timeDigits = _isSqlite ? SqliteTimeDigits : Size(1) ?? DefaultTimeDigits;
+        _timeDigits = _isSqlite ? MillisecondDigits : Size(1) ?? DefaultTimeDigits;
         var unit = _isListedTime ? config.ListedUnit : config.Json.Unit;
         unit = _isPlain ? unit : unit.Trusted();
+        MayRound = _isPlain || !(_isServer || _isSqlite) || (_kind is Kind.Timestamp or Kind.Time && _timeDigits >= MillisecondDigits);
+        var (min, max) = _isServer ? ColumnWidening.RangeOf(column.Target) : (long.MinValue, (ulong)long.MaxValue);
         _coercer = (_kind, column.Target.TypeName) switch
         {
             (Kind.Boolean, _) => Coercion.Boolean,
-            (Kind.Integer, "tinyint") => IntegerOrBoolean,
-            (Kind.Integer, "int2") => Coercion.Integer(short.MinValue, (ulong)short.MaxValue),
-            (Kind.Integer, "int4") => Coercion.Integer(int.MinValue, int.MaxValue),
-            (Kind.Integer, _) => Coercion.Integer(long.MinValue, dialect is MySqlSink ? ulong.MaxValue : long.MaxValue),
+            (Kind.Integer, "tinyint") => OrBoolean(Coercion.Integer(min, max)),
+            (Kind.Integer, _) => Coercion.Integer(min, max),
             (Kind.Float32, _) => Coercion.Float32,
             (Kind.Float64, _) => Coercion.Float64,
             (Kind.Decimal, "money") => Coercion.Decimal(precision: null, scale: 2),
-            (Kind.Decimal, _) => Coercion.Decimal(precision: null, sizes.Success ? Size(2) ?? 0 : null),
+            (Kind.Decimal, _) => Coercion.Decimal(_isServer ? Size(1) : null, sizes.Success ? Size(2) ?? 0 : null),
             (Kind.Timestamp or Kind.Time, _) => Coercion.Timestamp(_timeDigits, unit),
             (Kind.Date, _) => Coercion.Date(unit),
             (Kind.Json, _) => Coercion.Json,
+            (_, "uuid") when _isServer => Text(text => ColumnConversion.MayHold(ColumnKind.Uuid, text)),
+            (_, "varchar" or "bpchar" or "char") when LengthOf(column.Target) is { } length => Text(text =>
+                !ColumnWidening.IsTooLong(column.Target, text, length)
+            ),
             _ => null,
         };
     }
@@ -78,6 +82,9 @@ internal sealed partial class ColumnRule
 
     /// <summary>Whether values are converted. Otherwise the field's schema decides how they are written, and the rule only detects rounding.</summary>
     public bool Converts { get; }
+
+    /// <summary>Whether rounding is acceptable: for plain JSON, for a time that keeps its milliseconds, and if a plugin's types are unknown.</summary>
+    public bool MayRound { get; }
 
     /// <summary>Returns null if the column keeps or rejects every value of the field's schema.</summary>
     public static ColumnRule? For(WriteColumn column, bool isListedTime, ISinkDialect dialect, JdbcSinkConfig config) =>
@@ -114,7 +121,12 @@ internal sealed partial class ColumnRule
     }
 
     // MySQL's BOOLEAN is a TINYINT, which can also hold other numbers.
-    private static Fit IntegerOrBoolean(ref object value) => value is "true" or "false" ? Coercion.Boolean(ref value) : Int64(ref value);
+    private static Coercer OrBoolean(Coercer integer) => (ref value) => value is "true" or "false" ? Coercion.Boolean(ref value) : integer(ref value);
+
+    private static Coercer Text(Func<string, bool> fits) => (ref value) => value is string text && !fits(text) ? Fit.Mismatch : Fit.Exact;
+
+    private static int? LengthOf(TargetColumn column) =>
+        Sizes().Match(column.DeclaredType ?? "") is { Success: true } size ? int.Parse(size.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : null;
 
     private static Kind KindOf(TargetColumn column, bool isSqlite, EpochUnit? unit) =>
         column.TypeName switch
@@ -189,12 +201,20 @@ internal sealed partial class ColumnRule
         if (_coercer is null || (_kind == Kind.Json && !Converts))
             return Fit.Exact;
         if (_kind is Kind.Timestamp or Kind.Time or Kind.Date && (!Converts || (value is string time && IsLeftToDatabase(time))))
+        {
+            if (Converts && _isServer && !ColumnConversion.MayHold(ColumnKind.Date, (string)value))
+                return Fit.Mismatch;
             return _isSqlite || KeepsFraction(value) ? Fit.Exact : Fit.Rounded;
+        }
 
         // Databases also accept numbers such as 007 and +.5.
         var converted = IsNumeric && value is string digits && LenientNumber().IsMatch(digits) ? BigDecimal.Parse(digits.AsSpan().Trim()) : value;
         var isUnparsed = converted is string;
         var fit = _coercer(ref converted);
+
+        // The database would round this integer without an error.
+        if (fit == Fit.Mismatch && (_isServer || _isSqlite) && IsNumeric && _kind != Kind.Integer && converted is long or int or BigDecimal { Scale: 0 })
+            return fit;
         if (fit == Fit.Mismatch)
             return !Converts || _passesMismatches || (isUnparsed && DatabaseMayParse((string)value)) ? Fit.Exact : fit;
         if (Converts)
@@ -231,12 +251,13 @@ internal sealed partial class ColumnRule
 
     // Examples are yes, $1.50 and NaN.
     private bool DatabaseMayParse(string text) =>
-        _kind == Kind.Boolean
-        || (
-            !_isSqlite
-            && IsNumeric
-            && (text.AsSpan().ContainsAnyInRange('0', '9') || text.Trim().TrimStart('+', '-').ToUpperInvariant() is "NAN" or "INF" or "INFINITY")
-        );
+        _kind switch
+        {
+            Kind.Boolean => ColumnConversion.MayHold(ColumnKind.Boolean, text),
+            _ when _isSqlite || _isMySql || !IsNumeric || _kind == Kind.Integer => false,
+            _ when _column.Target.TypeName == "money" => text.AsSpan().ContainsAnyInRange('0', '9'),
+            _ => text.Trim().TrimStart('+', '-').ToUpperInvariant() is "NAN" or "INF" or "INFINITY",
+        };
 
     // Databases round numbers as the coercion table does, but MariaDB truncates fractional seconds.
     private object ForDatabase(object given, object converted, Fit fit) =>

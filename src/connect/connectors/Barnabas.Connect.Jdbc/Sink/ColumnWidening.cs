@@ -4,13 +4,14 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
+using Barnabas.Connect.PlainJson;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>Returns the type that a column needs for a value, or null if the value fits. The type also holds every value of the present type.</summary>
 internal delegate string? Widener(object value);
 
-/// <summary>Chooses wider types for the columns of PostgreSQL and MySQL. Only a field's declared type can cause a change. Performs no I/O.</summary>
+/// <summary>Chooses wider types of the same kind for the columns of PostgreSQL and MySQL. Only a field's declared type can cause a change. Performs no I/O.</summary>
 internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
 {
     private const int MaxTimeDigits = 6;
@@ -45,6 +46,16 @@ internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
         length <= (column.IsKey ? MaxMySqlKeyLength : MaxMySqlVariableLength) ? $"{variable}({BitOperations.RoundUpToPowerOf2((uint)length)})"
         : column.IsKey ? null
         : large;
+
+    /// <summary>Returns the range of an integer column.</summary>
+    public static (long Min, ulong Max) RangeOf(TargetColumn column) =>
+        (64 - (BitsOf(column.TypeName) ?? 64)) is var unused && column.DeclaredType?.Contains("unsigned", StringComparison.Ordinal) == true
+            ? (0, ulong.MaxValue >> unused)
+            : (long.MinValue >> unused, (ulong)long.MaxValue >> unused);
+
+    /// <summary>Whether a string exceeds the length of a column. Trailing spaces do not count in a column of fixed length.</summary>
+    public static bool IsTooLong(TargetColumn column, string text, int length) =>
+        text.Length > length && (column.TypeName == "varchar" ? text : text.TrimEnd(' ')).EnumerateRunes().Count() > length;
 
     private static string? FindInArray(object? value, Widener widen) =>
         value is IReadOnlyList<object?> items ? items.Select(item => FindInArray(item, widen)).FirstOrDefault(type => type is not null)
@@ -84,8 +95,7 @@ internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
             _ => value as BigDecimal?,
         };
 
-    private static bool IsSameNumber(BigDecimal number, object real) =>
-        NumberOf(real) is { } kept && Math.Max(number.Scale, kept.Scale) is var scale && number.WithScale(scale).Unscaled == kept.WithScale(scale).Unscaled;
+    private static bool IsExact(Coercer coercer, object value) => coercer(ref value) == Fit.Exact;
 
     private static bool IsWholeWithin(BigDecimal number, BigInteger min, BigInteger max)
     {
@@ -93,14 +103,6 @@ internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
             number.Scale <= 0 ? (number.WithScale(0).Unscaled, BigInteger.Zero) : BigInteger.DivRem(number.Unscaled, BigInteger.Pow(10, number.Scale));
         return fraction.IsZero && whole >= min && whole <= max;
     }
-
-    // A float column returns the shortest text of its value, so it keeps a number such as 0.1.
-    private static bool FitsFloat32(double number) =>
-        (float)number == number
-        || !double.IsFinite(number)
-        || double.Parse(((float)number).ToString("R", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) == number;
-
-    private static bool IsLonger(string text, int length) => text.Length > length && text.EnumerateRunes().Count() > length;
 
     private static int FractionDigitsOf(object value, string? unit)
     {
@@ -143,14 +145,17 @@ internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
         {
             var (type, _) when BitsOf(type) is { } bits => ForInteger(bits, column.DeclaredType!.Contains("unsigned", StringComparison.Ordinal), schema),
             ("numeric" or "decimal", { } precision) => ForDecimal(precision, Size(2) ?? 0, schema),
-            ("float4" or "float", null) when schema.Type == SchemaType.Float64 => value =>
-                value is double number && !FitsFloat32(number) ? "DOUBLE PRECISION" : null,
+            ("float4" or "float", null) when schema.Type == SchemaType.Float64 => value => IsExact(Coercion.Float32, value) ? null : "DOUBLE PRECISION",
             ("float4" or "float" or "float8" or "double", null) when BitsOf(schema) is not null || schema.Name == LogicalTypes.Decimal => ForReal(
                 isSingle: column.TypeName is "float4" or "float"
             ),
-            ("varchar", { } length) when isText => value => value is string text && IsLonger(text, length) ? TextType(column, text) : null,
-            ("bpchar" or "char", { } length) when isText => value =>
-                value is string text && IsLonger(text.TrimEnd(' '), length) ? TextType(column, text) : null,
+            ("varchar" or "bpchar" or "char", { } length) when isText => value =>
+                value is string text && IsTooLong(column, text, length) ? TextType(column, text) : null,
+            ("varchar", { } length) when !(isMySql && isBinary) => value =>
+                PostgreSqlValues.Text(value is DateTime { Year: < 1970 } ? DateTime.UnixEpoch : value, schema, new("", "text"), TimeZoneInfo.Utc) is var text
+                && text.Length > length
+                    ? TextType(column, text)
+                    : null,
             ("varbinary", { } length) when isBinary => value =>
                 value is byte[] bytes && bytes.Length > length ? MySqlType(column, bytes.Length, "VARBINARY", "LONGBLOB") : null,
             ("tinytext" or "text" or "mediumtext", _) when isMySql && isText => value =>
@@ -215,8 +220,8 @@ internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
     // MySQL has no exact type that holds every double.
     private Widener ForReal(bool isSingle) =>
         value =>
-            NumberOf(value) is not { } number || (isSingle && IsSameNumber(number, (float)number.ToDouble())) ? null
-            : IsSameNumber(number, number.ToDouble()) ? (isSingle ? "DOUBLE PRECISION" : null)
+            IsExact(isSingle ? Coercion.Float32 : Coercion.Float64, value) ? null
+            : IsExact(Coercion.Float64, value) ? "DOUBLE PRECISION"
             : isMySql ? null
             : "NUMERIC";
 

@@ -5,6 +5,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
@@ -50,7 +51,7 @@ public sealed class JdbcSinkTask : SinkTask
         var dialect = DialectCatalog.Create(_config.Values, Dialects);
         _dialect = dialect.Sink;
         _connections = new Connections(dialect, _config.Values, context.Time, context.Logger) { WaitsFor = context.WaitsFor };
-        _evolution = new TableEvolution(_dialect, _config, context.Logger) { Warns = context.Warns };
+        _evolution = new TableEvolution(_dialect, _config, context.Logger) { Warns = context.Warns, IsTolerant = context.Errants is not null };
         _writer = new RecordWriter(_dialect, _config, context.ConnectorName, _evolution, context.Logger);
         _targets = new TargetCheck(dialect, _writer.Names, context);
         if (_config.Truncates)
@@ -58,6 +59,14 @@ public sealed class JdbcSinkTask : SinkTask
         _retriesLeft = _config.Values.GetInt("max.retries");
         _orphans = new OrphanRows(_retriesLeft);
         context.RetryDelay = _config.Values.GetMilliseconds("retry.backoff.ms");
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public override Task OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        // Another task may have stored offsets of these partitions.
+        _writer!.ClearCache();
         return Task.CompletedTask;
     }
 

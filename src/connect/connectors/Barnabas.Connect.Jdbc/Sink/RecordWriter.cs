@@ -35,7 +35,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), RowPlan> _plans = [];
     private readonly RoundingWarnings _warnings = new(logger);
     private readonly UnchangedValue _unchanged = new(config.Values.GetString(UnchangedValue.Key));
-    private readonly RowBlame _blame = new();
+    private readonly StoredOffsets? _offsets = config is { KeyMode: PrimaryKeyMode.Kafka, Mode: not WriteMode.Update } ? new(dialect) : null;
     private readonly TableStructure _structure = new(dialect, config, logger);
 
     public TableNames Names { get; } = new(dialect, config);
@@ -57,8 +57,13 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         Current = null;
         TableTruncation.Link(rows);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+
+        // An insert overwrites nothing. If an offset is stored, the database rejects the batch.
+        var stored = _offsets is null || config.Mode == WriteMode.Insert ? null : await _offsets.ReadAsync(transaction, rows, cancellationToken);
         await FlushAsync(transaction, rows, inBulk: true, cancellationToken);
         await VerifyTablesAsync(transaction, rows, cancellationToken);
+        if (stored is not null)
+            await _offsets!.RequireUnchangedAsync(transaction, stored, cancellationToken);
         await CommitAsync(connection, transaction, cancellationToken);
     }
 
@@ -95,8 +100,11 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         Current = null;
         TableTruncation.Link(rows);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+        var stored = _offsets is null ? null : await _offsets.ReadAsync(transaction, rows, cancellationToken);
         await WriteValidRowsWithDeferredConstraintsAsync(transaction, rows, refuse, cancellationToken);
         await VerifyTablesAsync(transaction, rows, cancellationToken);
+        if (stored is not null)
+            await _offsets!.RequireUnchangedAsync(transaction, stored, cancellationToken);
         await report();
         await CommitAsync(connection, transaction, cancellationToken);
     }
@@ -107,6 +115,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         _plans.Clear();
         Schemaless.ClearCache();
         _structure.ClearCache();
+        _offsets?.ClearCache();
     }
 
     // Valid rows may depend on deferred constraints, like a child before its parent. Those are checked per statement only if the accepted rows violate one.
@@ -146,29 +155,16 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         CancellationToken cancellationToken
     )
     {
-        var accepted = new AcceptedRows();
-        var constraints = new ViolatedConstraints(transaction);
         for (var pass = 1; rows.Count > 0; pass++)
         {
             var failures = new Dictionary<SinkRecord, RejectedRecord>(ReferenceEqualityComparer.Instance);
             await WriteValidRowsAsync(transaction, rows, failure => failures[failure.Record] = failure, cancellationToken);
-            accepted.Add(rows.Where(row => !failures.ContainsKey(row.Record)));
             var isLastPass = failures.Count == rows.Count || pass == MaxForeignKeyPasses;
             List<Row> retried = [];
             foreach (var (index, row) in rows.Index())
             {
                 if (!failures.TryGetValue(row.Record, out var failure))
                     continue;
-                Current = row.Record;
-                var constrained = row.Plan.Write!.Mode == WriteMode.Delete ? [] : await constraints.ColumnsOfAsync(failure.Error, cancellationToken);
-                var isOutlier = accepted.IsOutlier(row, await constraints.PartitionKeyOfAsync(failure.Error, cancellationToken));
-                if (!isOutlier && _blame.FindTableFault(row.WithoutAbsentColumns(), failure.Error, accepted.Contains(row.Plan.Table), constrained) is { } fault)
-                    throw new MissingTargetException(
-                        $"Table {row.Plan.Table} rejects the {RecordCheck.Place(row.Record)}: {WriteFailures.Describe(failure.Error).TrimEnd('.')}. {fault}"
-                    )
-                    {
-                        IsUndecided = true,
-                    };
                 var isRetried = !isLastPass && WriteFailures.ViolatesForeignKey(failure.Error);
                 // A retry must not overwrite a later change of its key.
                 var later = isRetried ? rows.FindIndex(index + 1, other => !failures.ContainsKey(other.Record) && row.Overlaps(other)) : -1;
@@ -181,18 +177,15 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         }
     }
 
-    private Exception WithAdvice(Row row, Exception error)
-    {
-        var advice = row.Plan is { IsSchemaless: true, Shape.HasOverflow: false } ? PlainJsonOptions.OverflowAdvice : evolution.FindAdvice(row);
-        return advice is not null && OverflowSearch.IsInvalidValue(error)
+    private Exception WithAdvice(Row row, Exception error) =>
+        WriteFailures.IsInvalidValue(error) && evolution.FindAdvice(row) is { } advice
             ? new DataException($"{WriteFailures.Describe(error).TrimEnd('.')}. {advice}", error)
             : error;
-    }
 
     // Bisects a rejected batch down to single rows, so that the valid rows need few statements.
     private async Task WriteValidRowsAsync(DbTransaction transaction, List<Row> rows, Action<RejectedRecord> refuse, CancellationToken cancellationToken)
     {
-        if (rows.Count == 0 || await TryFlushAsync(transaction, rows, keeps: true, cancellationToken) is not { } refusal)
+        if (rows.Count == 0 || await TryFlushAsync(transaction, rows, cancellationToken) is not { } refusal)
             return;
         if (rows.Count > 1)
         {
@@ -203,15 +196,11 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
 
         Current = rows[0].Record;
         evolution.CheckRejection(rows[0], refusal);
-        var repaired = OverflowSearch.IsInvalidValue(refusal)
-            ? await OverflowSearch.RepairAsync(rows[0], row => TryFlushAsync(transaction, [row], keeps: false, cancellationToken))
-            : null;
-        if ((repaired is null ? refusal : await TryFlushAsync(transaction, [repaired.Value], keeps: true, cancellationToken)) is { } error)
-            refuse(new RejectedRecord(rows[0].Record, error));
+        refuse(new RejectedRecord(rows[0].Record, refusal));
     }
 
-    // Returns the error if the database rejects a row. The rows stay written only if it does not, and if they are to be kept.
-    private async Task<Exception?> TryFlushAsync(DbTransaction transaction, List<Row> rows, bool keeps, CancellationToken cancellationToken)
+    // Returns the error, and writes nothing, if the database rejects a row.
+    private async Task<Exception?> TryFlushAsync(DbTransaction transaction, List<Row> rows, CancellationToken cancellationToken)
     {
         await ExecuteAsync(transaction, "savepoint sift", cancellationToken);
         Exception? refusal = null;
@@ -222,10 +211,9 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         catch (Exception error) when (WriteFailures.IsRowRejection(error))
         {
             refusal = error;
+            await ExecuteAsync(transaction, "rollback to savepoint sift", cancellationToken);
         }
 
-        if (refusal is not null || !keeps)
-            await ExecuteAsync(transaction, "rollback to savepoint sift", cancellationToken);
         await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
         return refusal;
     }
@@ -275,9 +263,9 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             {
                 await buffer.FlushAsync(transaction, cancellationToken);
             }
-            catch (DbException error) when (WriteFailures.LacksUpsertKey(error))
+            catch (DbException error) when (WriteFailures.RejectsStatement(error))
             {
-                throw new MissingTargetException(WriteFailures.Describe(error)) { IsKeyMismatch = true };
+                throw new MissingTargetException(WriteFailures.Describe(error)) { IsKeyMismatch = WriteFailures.LacksUpsertKey(error) };
             }
         }
         Current = null;
@@ -410,7 +398,6 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             throw;
         }
 
-        _blame.Observe(plan);
         evolution.Observe(record, plan);
         if (_plans.Count >= MaxCachedPlans)
             _plans.Clear();

@@ -11,14 +11,6 @@ internal readonly record struct Row(SinkRecord Record, RowPlan Plan, object?[] V
     /// <summary>For a truncation, the tables that later rows of its batch truncate.</summary>
     public IReadOnlyList<TargetTable>? LaterTruncations { get; init; }
 
-    /// <summary>Returns the row with a plan that has only the record's own columns.</summary>
-    public Row WithoutAbsentColumns()
-    {
-        var (values, keys) = (Values, Plan.Shape.Keys.Count);
-        List<int> absent = [.. Enumerable.Range(0, values.Length - keys).Where(index => values[keys + index] is Absent)];
-        return absent.Count == 0 ? this : new Row(Record, Plan.Without(absent, Plan.Write!.Mode), Array.FindAll(values, value => value is not Absent));
-    }
-
     /// <summary>Whether this row sets every column that another row sets.</summary>
     public bool Covers(Row other) => Plan == other.Plan && Values.Zip(other.Values).All(pair => pair.First is not Absent || pair.Second is Absent);
 
@@ -35,15 +27,6 @@ internal readonly record struct Row(SinkRecord Record, RowPlan Plan, object?[] V
                 && Values.AsSpan(0, count).SequenceEqual(other.Values.AsSpan(0, count), ConnectValueComparer.Instance)
             )
         );
-
-    /// <summary>Returns a copy in which some columns are null, and the overflow column has their values.</summary>
-    public Row WithOverflow(IEnumerable<int> columns)
-    {
-        object?[] values = [.. Values];
-        foreach (var column in columns)
-            Plan.MoveToOverflow(values, column);
-        return this with { Values = values };
-    }
 }
 
 /// <summary>The mapping to a table, shared by records of the same shape.</summary>
@@ -88,6 +71,9 @@ internal sealed class RowPlan(
     /// <summary>The plans for records with unchanged columns, by the positions of those columns.</summary>
     public Dictionary<string, RowPlan> PartialPlans => field ??= [];
 
+    /// <summary>The plan that updates an existing row with the same values.</summary>
+    public RowPlan AsUpdate => field ??= Without([], WriteMode.Update);
+
     /// <summary>Returns the plan without some of the shape's values.</summary>
     public RowPlan Without(List<int> omitted, WriteMode mode)
     {
@@ -103,7 +89,7 @@ internal sealed class RowPlan(
     public bool CanOverflow(int column) =>
         column >= shape.Keys.Count && column < _overflow && write!.Columns[column].Target is { IsNotNull: false, IsKey: false };
 
-    /// <summary>Replaces the overflow object instead of changing it, because copies of the row share it.</summary>
+    /// <summary>Replaces the overflow object instead of changing it, because the record can share it.</summary>
     public void MoveToOverflow(object?[] values, int column)
     {
         var overflow = new OrderedDictionary<object, object?>((IEnumerable<KeyValuePair<object, object?>>?)values[_overflow] ?? []);
@@ -132,6 +118,8 @@ internal sealed class RowPlan(
                 continue;
             var given = value;
             var fit = Apply(rule, i, ref value);
+            if (fit == Fit.Rounded && !rule.MayRound && !MustBeExact(i))
+                fit = Fit.Mismatch;
             if (fit == Fit.Mismatch && CanOverflow(i))
                 MoveToOverflow(values, i);
             else if (fit == Fit.Mismatch)
@@ -191,7 +179,7 @@ internal sealed class RowPlan(
             column < shape.Keys.Count || write!.Columns[column].Target.IsKey ? ""
             : _overflow < 0 ? $" {PlainJsonOptions.OverflowAdvice}"
             : " The column is NOT NULL, so the value cannot move to the overflow column.";
-        return new($"The field {shape[column].Name} has the wrong type for {Describe(column)}, is out of range, or would be truncated.{advice}");
+        return new($"The field {shape[column].Name} has the wrong type for {Describe(column)}, or needs a wider column to keep its value.{advice}");
     }
 
     private string Describe(int column) => $"the {write!.Columns[column].Target.TypeName} column {write.Columns[column].Target.Name} of {table}";

@@ -3,6 +3,7 @@ using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Records;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
@@ -11,10 +12,13 @@ internal enum ColumnChange
 {
     Nullable,
 
+    /// <summary>Like <see cref="Nullable"/>, for a column that the records lack. Only an operator applies it.</summary>
+    Omission,
+
     /// <summary>See <see cref="ColumnWidening"/>.</summary>
     Widening,
 
-    /// <summary>See <see cref="ColumnConversion"/>.</summary>
+    /// <summary>See <see cref="ColumnConversion"/>. Only an operator applies it.</summary>
     Conversion,
 
     /// <summary>See <see cref="ColumnMismatch"/>. Only an operator applies it.</summary>
@@ -48,8 +52,8 @@ internal sealed class UnknownOrderException(SinkRecord record) : Exception($"The
 }
 
 /// <summary>
-/// The part of <c>auto.evolve</c> that changes existing columns: it widens or converts them, and makes them nullable. A column changes only once a row needs
-/// it, because a new type can rewrite the table, and a trigger can supply a missing value. A conversion that is not allowed is reported. Used by one task.
+/// The part of <c>auto.evolve</c> that changes existing columns: it widens them within their kind, and makes them nullable. A column changes only once a row
+/// needs it, because a new type can rewrite the table, and a trigger can supply a missing value. Other changes are reported with their SQL. Used by one task.
 /// </summary>
 internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config, ILogger logger)
 {
@@ -70,6 +74,9 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
     /// <summary>Shows the mismatches that do not make the task wait in its status; null clears them.</summary>
     public required Action<string?> Warns { get; init; }
 
+    /// <summary>Whether bad records are tolerated. A value that needs a conversion is then a bad record, and otherwise makes the task wait.</summary>
+    public required bool IsTolerant { get; init; }
+
     /// <summary>Whether a record has the names of Debezium's row and key schemas. A string in it is the exact value of a source column.</summary>
     public static bool IsChangeEvent(SinkRecord record) =>
         record.ValueSchema?.Name?.EndsWith(".Value", StringComparison.Ordinal) == true
@@ -87,7 +94,7 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
             var suits = FindMismatch(plan.Write!.Table, column, schema) is null;
             if (TypeKinds.Of(schema).Kind == FieldKind.Text ? schema.Name is not null : suits)
                 _matched.Add((record.Topic, column.Name, column.TypeName));
-            if (suits && _mismatches.Remove((plan.Table, column.Name)))
+            if (suits && _conversion.For(column, schema) is null && _mismatches.Remove((plan.Table, column.Name)))
                 ShowMismatches();
         }
     }
@@ -111,54 +118,64 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
     /// <exception cref="ColumnChangeException">A column is too narrow for the row.</exception>
     /// <exception cref="UnknownOrderException">The remedy for a mismatch depends on the order of the records.</exception>
     /// <exception cref="MissingTargetException">The row must wait for a conversion or a replacement.</exception>
+    /// <exception cref="DataException">The row needs a conversion, and bad records are tolerated.</exception>
     public void RequireWideColumns(SinkRecord record, RowPlan plan, object?[] values)
     {
         foreach (var (index, change, widen) in plan.NarrowColumns)
         {
             if (values[index] is not { } value || widen(value) is null || _unchanged.Matches(value))
                 continue;
+
+            // Only a change event shows that a source column has another type. The database judges the values of other records.
+            if (change != ColumnChange.Widening && !IsChangeEvent(record))
+                continue;
             var column = plan.Write!.Columns[index];
             if (change == ColumnChange.Replacement)
-            {
-                if (IsChangeEvent(record))
-                    ReportMismatch(record, plan, column);
-                continue;
-            }
-            var losesForm = ColumnConversion.LosesForm(column.Target, value);
-
-            // Only a change event shows that a source column has another type. The overflow column takes the values that the database rejects.
-            if (change == ColumnChange.Conversion && (!IsChangeEvent(record) || (!losesForm && plan.CanOverflow(index))))
-                continue;
-            if (!_failures.TryGetValue((plan.Table, column.Target.Name, change), out var failure))
+                ReportMismatch(record, plan, column);
+            else if (change == ColumnChange.Conversion && plan.CanOverflow(index))
+                plan.MoveToOverflow(values, index);
+            else if (!_failures.TryGetValue((plan.Table, column.Target.Name, change), out var failure))
                 throw new ColumnChangeException(plan.Table, column, change, value);
-            if (change == ColumnChange.Conversion && (MayRetype(plan.Write.Table, column.Target) || losesForm || config.Truncates))
-                throw new MissingTargetException(failure);
+            else if (change == ColumnChange.Conversion)
+                throw RejectValue(plan.Table, column.Target, failure);
         }
     }
 
     /// <summary>Checks a row that the database has rejected.</summary>
     /// <exception cref="ColumnChangeException">A column must become nullable.</exception>
-    /// <exception cref="MissingTargetException">A column should have changed, so the row is not at fault.</exception>
+    /// <exception cref="MissingTargetException">The table must change, so the row is not at fault.</exception>
     public void CheckRejection(Row row, Exception error)
     {
-        if (FindRelaxable(row, error) is { } required)
+        var (id, table) = (row.Plan.Table, row.Plan.Write!.Table);
+
+        // No partition could take a row that lacks a required value.
+        if (WriteFailures.LacksPartition(error) && !table.Columns.Any(column => column.IsRequired && ValueOf(row, column) is null or Absent))
         {
-            throw _failures.TryGetValue((row.Plan.Table, required.Name, ColumnChange.Nullable), out var failure)
-                ? new MissingTargetException(failure)
-                : new ColumnChangeException(row.Plan.Table, new WriteColumn(required, AnyValue.Schema), ColumnChange.Nullable, value: null);
+            throw new MissingTargetException(
+                $"Table {id} rejects the {RecordCheck.Place(row.Record)}: {WriteFailures.Describe(error)}. Create the partition, or keep stray rows in a default "
+                    + $"partition: CREATE TABLE {dialect.Name(id.Name + "_default")} PARTITION OF {table.Name} DEFAULT"
+            );
         }
-        if (FindFailedWidening(row.Plan, row.Values) is { } fault && (error is not DbException || OverflowSearch.IsInvalidValue(error)))
+        if (FindRequired(row, error) is var (required, change))
+        {
+            throw _failures.TryGetValue((id, required.Name, change), out var failure)
+                ? new MissingTargetException(failure)
+                : new ColumnChangeException(id, new WriteColumn(required, AnyValue.Schema), change, value: null);
+        }
+        if (error is DbException && !WriteFailures.IsInvalidValue(error))
+            return;
+        var mismatch = FindProblem(row.Plan, row.Values, ColumnChange.Replacement, name => _mismatches.GetValueOrDefault((id, name)));
+        if ((mismatch ?? FindFailedWidening(row.Plan, row.Values)) is { } fault)
             throw new MissingTargetException(fault);
     }
 
     /// <summary>Returns the reason why a column is still too narrow for a row, or null if none is.</summary>
-    public string? FindFailedWidening(RowPlan plan, object?[] values) => FindFailure(plan, values, ColumnChange.Widening);
+    public string? FindFailedWidening(RowPlan plan, object?[] values) =>
+        FindProblem(plan, values, ColumnChange.Widening, name => _failures.GetValueOrDefault((plan.Table, name, ColumnChange.Widening)));
 
-    /// <summary>Returns the conversion that a rejected row needs and that the sink may not apply, or null if there is none.</summary>
+    /// <summary>Returns the advice for a change event with a value that the database has rejected; null for other records.</summary>
     public string? FindAdvice(Row row)
     {
-        if (FindFailure(row.Plan, row.Values, ColumnChange.Conversion) is { } failure)
-            return failure;
         if (_conversion is null || !IsChangeEvent(row.Record))
             return null;
 
@@ -177,10 +194,9 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
     public async Task ApplyAsync(DbConnection connection, ColumnChangeException change, CancellationToken cancellationToken)
     {
         var table = await dialect.FindAsync(connection, change.Table, cancellationToken) ?? throw new TableChangedException(change.Table);
-        if (change.Kind == ColumnChange.Conversion && table.Find(change.Column.Target.Name) is { } present && !MayRetype(table, present))
+        if (change.Kind is ColumnChange.Conversion or ColumnChange.Omission)
         {
-            if (FindType(change, present) is { } needed)
-                await ReportConversionAsync(connection, change, table, present, needed, cancellationToken);
+            await ReportAsync(connection, change, table, cancellationToken);
             return;
         }
 
@@ -236,6 +252,24 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
         _rebuildAdvice[(record.OriginalTopic, record.Topic)] = advice;
     }
 
+    private static object? ValueOf(Row row, TargetColumn column) =>
+        row.Plan.Write!.Columns.Select((written, index) => written.Target == column ? row.Values[index] : null).FirstOrDefault(value => value is not null);
+
+    private static string? FindProblem(RowPlan plan, object?[] values, ColumnChange change, Func<string, string?> problemOf) =>
+        plan
+            .NarrowColumns.Where(narrow => narrow.Change == change && values[narrow.Index] is { } value && narrow.Widen(value) is not null)
+            .Select(narrow => problemOf(plan.Write!.Columns[narrow.Index].Target.Name))
+            .FirstOrDefault(problem => problem is not null);
+
+    private Exception RejectValue(TableId table, TargetColumn column, string problem)
+    {
+        if (!IsTolerant)
+            return new MissingTargetException(problem);
+        if (_mismatches.Count < MaxFailures && _mismatches.TryAdd((table, column.Name), problem))
+            ShowMismatches();
+        return new DataException(problem);
+    }
+
     private Func<object, bool>? FindMismatch(TargetTable table, TargetColumn column, Schema schema) =>
         _conversion is null ? null : ColumnMismatch.For(column, schema, mayWiden: MayRetype(table, column) && !column.IsKey);
 
@@ -288,48 +322,31 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
             change.Value!
         );
 
-    private string? FindFailure(RowPlan plan, object?[] values, ColumnChange change) =>
-        plan
-            .NarrowColumns.Where(narrow => narrow.Change == change && values[narrow.Index] is { } value && narrow.Widen(value) is not null)
-            .Select(narrow => _failures.GetValueOrDefault((plan.Table, plan.Write!.Columns[narrow.Index].Target.Name, change)))
-            .FirstOrDefault(failure => failure is not null);
-
-    private async Task ReportConversionAsync(
-        DbConnection connection,
-        ColumnChangeException change,
-        TargetTable table,
-        TargetColumn column,
-        string type,
-        CancellationToken cancellationToken
-    )
+    private async Task ReportAsync(DbConnection connection, ColumnChangeException change, TargetTable table, CancellationToken cancellationToken)
     {
-        var problem = $"The {column.TypeName} column {column.Name} of {change.Table} cannot hold a value of its field unchanged";
-        var remedy = $"Change it to {type} in the view's table";
-        if (!table.IsView)
+        var column = table.Find(change.Column.Target.Name) ?? throw new TableChangedException(change.Table);
+        var type = change.Kind == ColumnChange.Conversion ? FindType(change, column) ?? throw new TableChangedException(change.Table) : null;
+        var problem = type is null
+            ? $"The records lack the required column {column.Name} of {change.Table}. Give it a default, or make it nullable"
+            : $"The {column.TypeName} column {column.Name} of {change.Table} cannot hold a value of its field unchanged. "
+                + $"If the source's column has changed, change it to {type}";
+        try
         {
-            try
-            {
-                var statement = await ((IColumnEditor)dialect).DescribeChangeAsync(connection, change.Table, table, column, type, cancellationToken);
-                remedy = $"{(column.DeclaredType is null ? "Change" : "Set auto.evolve=true, or change")} it manually: {statement}";
-            }
-            catch (NotSupportedException)
-            {
-                // MySQL's views are not recognized beforehand.
-                remedy = $"Change it to {type}";
-            }
+            if (!table.IsView && dialect is IColumnEditor editor and not SqliteSink)
+                problem += $" manually: {await editor.DescribeChangeAsync(connection, change.Table, table, column, type, cancellationToken)}";
         }
-        Remember(change, $"{problem}. {remedy}");
+        catch (NotSupportedException)
+        {
+            // MySQL's views are not recognized beforehand.
+            problem += " in the view's table";
+        }
+        Remember(change, problem);
     }
 
     private void Fail(ColumnChangeException change, string reason, string? statement)
     {
         var column = $"the column {change.Column.Target.Name} of {change.Table}";
-        var action = change.Kind switch
-        {
-            ColumnChange.Nullable => $"make {column} nullable",
-            ColumnChange.Widening => $"widen {column}",
-            _ => $"change the type of {column}",
-        };
+        var action = change.Kind == ColumnChange.Nullable ? $"make {column} nullable" : $"widen {column}";
         Remember(change, $"auto.evolve cannot {action}: {reason}. Change it manually{(statement is null || dialect is SqliteSink ? "" : $": {statement}")}");
     }
 
@@ -341,20 +358,24 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
         JdbcLogMessages.ColumnNotChanged(logger, failure);
     }
 
-    // A field that only fields.whitelist omits has not been dropped.
-    private TargetColumn? FindRelaxable(Row row, Exception error)
+    // Finds a NOT NULL column that disagrees with the row's schema. Without a schema, the record is at fault. Only PostgreSQL's error identifies the column.
+    private (TargetColumn Column, ColumnChange Change)? FindRequired(Row row, Exception error)
     {
-        if (
-            _editor is null
-            || row.Plan.IsSchemaless
-            || row.Record is not { Value: Struct, ValueSchema: { } schema }
-            || row.Plan.Write is not { Table.IsView: false } write
+        if (!WriteFailures.ViolatesNotNull(error) || row.Plan is not { IsSchemaless: false, Write: { Mode: not WriteMode.Delete } write })
+            return null;
+        var fields = new[] { row.Record.ValueSchema, row.Record.KeySchema }.SelectMany(schema => schema?.Type == SchemaType.Struct ? schema.Fields : []);
+        foreach (
+            var column in write.Table.Columns.Where(column => column.IsNotNull && (error is not PostgresException named || named.ColumnName == column.Name))
         )
-            return null;
-        if (RowBlame.FindNullColumn(error, row.Plan.Table) is not { } name || write.Table.Find(name) is not { IsNotNull: true, IsKey: false } column)
-            return null;
-        if (write.Columns.Index().FirstOrDefault(written => written.Item.Target == column) is { Item: not null } found)
-            return found.Index >= write.Keys.Count && found.Item.Schema.IsOptional && row.Values[found.Index] is null ? column : null;
-        return schema.Fields.Concat(row.Record.KeySchema?.Fields ?? []).Any(field => write.Table.Find(field.Name) == column) ? null : column;
+        {
+            var mayRelax = _editor is not null && !write.Table.IsView && !column.IsKey && row.Record.Value is Struct;
+            if (write.Values.Any(written => written.Target == column && written.Schema.IsOptional) && mayRelax && ValueOf(row, column) is null)
+                return (column, ColumnChange.Nullable);
+
+            // A field that only fields.whitelist omits has not been dropped.
+            if (column.IsRequired && !write.Columns.Any(written => written.Target == column))
+                return (column, mayRelax && !fields.Any(field => write.Table.Find(field.Name) == column) ? ColumnChange.Nullable : ColumnChange.Omission);
+        }
+        return null;
     }
 }

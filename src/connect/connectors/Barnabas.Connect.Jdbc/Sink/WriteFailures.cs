@@ -10,18 +10,18 @@ using SQLitePCL;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
-/// <summary>Classifies write failures.</summary>
+/// <summary>Assigns the blame for a write failure to a row or to the database, by the error's code.</summary>
 internal static class WriteFailures
 {
     private const string SequenceExhausted = "2200H";
 
     /// <summary>
-    /// Whether the database, not a row, is at fault: it is unreachable, full or busy, rolled back a conflicting transaction, or lacks a table, a column, a
-    /// partition or a permission. For PostgreSQL and MySQL, that includes every error that is not known to be caused by a row.
+    /// Whether the database, not a row, is at fault: it is unreachable, full or busy, rolled back a conflicting transaction, or lacks a table, a column
+    /// or a permission. For PostgreSQL and MySQL, that includes every error that is not known to be caused by a row.
     /// </summary>
     public static bool IsRetriable(Exception error) =>
         error is MissingTargetException
-        || (error is DbException failure && DatabaseErrors.LacksObjectOrPermission(failure))
+        || (error is DbException failure and not SqliteException && DatabaseErrors.LacksObjectOrPermission(failure))
         || error switch
         {
             PostgresException postgres => !RejectsRow(postgres),
@@ -48,7 +48,7 @@ internal static class WriteFailures
             _ => false,
         };
 
-    /// <summary>Whether the error can be caused by a row. Once that row is isolated, <see cref="RowBlame"/> decides.</summary>
+    /// <summary>Whether the error can be caused by a row. It is then a bad record, unless <see cref="TableEvolution"/> finds that its table must change.</summary>
     public static bool IsRowRejection(Exception error) =>
         error
             is DbException
@@ -70,6 +70,24 @@ internal static class WriteFailures
         || error is MySqlException { Number: 1025 or 1347 or 1832 or 1833 or 3780 }
         // The new type does not suit the column's AUTO_INCREMENT, default, index, row size, ON UPDATE clause or partitioning.
         || error is MySqlException { Number: 1063 or 1067 or 1101 or 1071 or 1170 or 1118 or 1294 or 1486 or 1659 };
+
+    /// <summary>Whether the database rejects the statement that writes rows, whatever their values are. SQLite has one code for all such causes.</summary>
+    public static bool RejectsStatement(DbException error) => LacksUpsertKey(error) || error is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR };
+
+    /// <summary>Whether the database cannot store a value in its column's type, as opposed to a constraint violation.</summary>
+    public static bool IsInvalidValue(Exception error) =>
+        error is DataException or OverflowException or DbException { SqlState: ['2', '2', ..] } or MySqlException { Number: 1265 or 1366 };
+
+    /// <summary>Whether a row has no value for a NOT NULL column.</summary>
+    public static bool ViolatesNotNull(Exception error) =>
+        error
+            is PostgresException { SqlState: PostgresErrorCodes.NotNullViolation }
+                or SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CONSTRAINT_NOTNULL }
+                or MySqlException { Number: 1048 or 1364 };
+
+    /// <summary>Whether a PostgreSQL table has no partition for a row, which it reports as a check violation without a constraint.</summary>
+    public static bool LacksPartition(Exception error) =>
+        error is PostgresException { SqlState: PostgresErrorCodes.CheckViolation, TableName: not null, ConstraintName: null };
 
     /// <summary>Whether a row violates a foreign key, which a later row or another session can resolve.</summary>
     public static bool ViolatesForeignKey(Exception error) =>
@@ -107,7 +125,6 @@ internal static class WriteFailures
         error.SqlState switch
         {
             SequenceExhausted => false,
-            PostgresErrorCodes.InsufficientPrivilege => !DatabaseErrors.LacksObjectOrPermission(error),
             PostgresErrorCodes.SyntaxError
             or PostgresErrorCodes.DatatypeMismatch
             or PostgresErrorCodes.CannotCoerce

@@ -58,8 +58,13 @@ internal static class StorageKeys
             .Add("topics.dir", Text, "topics", "The directory that contains the topics' directories.")
             .Add("flush.size", Int, ConnectKey.Required, "The number of records of a Kafka partition after which its files are committed.", AtLeast("1"))
             .Add("rotate.interval.ms", Long, "-1", "The time span of a file, by timestamp.extractor. A partition that is idle for this long is also committed.")
-            .Add("rotate.schedule.interval.ms", Long, "-1", "Commits files at multiples of this interval after midnight in timezone. If it is unset, and rotate.interval.ms is disabled, "
- + "files are committed an hour after their first record.")
+            .Add(
+                "rotate.schedule.interval.ms",
+                Long,
+                "-1",
+                "Commits files at multiples of this interval after midnight in timezone. If it is unset, and rotate.interval.ms is disabled, "
+                    + "files are committed an hour after their first record."
+            )
             .Add("retry.backoff.ms", Long, "5000", "The delay before a failed store operation is retried.", Between("0", "86400000"))
             .Add("file.delim", Text, "+", "The separator between the topic, the partition and the offsets in a file name.", NonEmptyText)
             .Add("filename.offset.zero.pad.width", Int, "10", "The minimum number of digits of an offset in a file name.", Between("0", "40"))
