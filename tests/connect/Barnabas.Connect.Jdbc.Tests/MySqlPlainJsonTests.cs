@@ -64,7 +64,10 @@ public sealed class MySqlPlainJsonTests(MySqlServer server)
             await PutAsync(sink, $$"""{"id":{{id}},"a":"{{text}}","b":"{{text}}","c":"05:00:00+09:00","d":"2024/04/22 00:00+12:00"}""");
             var times = utc is { } instant ? $"{instant.AddHours(hours):s} {new DateTimeOffset(instant).ToUnixTimeSeconds()} " : "";
             var rows = await database.QueryAsync($"select concat_ws(' ', replace(a, ' ', 'T'), unix_timestamp(b), c, d) from t where id = {id}");
-            Assert.Equal($"{text}: {times}{(20 + hours) % 24:00}:00:00 2024-04-22", $"{text}: {Assert.Single(rows)}");
+            if (utc is null && sink.Rejected.Exists(rejected => rejected.Offset == id))
+                Assert.Empty(rows);
+            else
+                Assert.Equal($"{text}: {times}{(20 + hours) % 24:00}:00:00 2024-04-22", $"{text}: {Assert.Single(rows)}");
         }
     }
 

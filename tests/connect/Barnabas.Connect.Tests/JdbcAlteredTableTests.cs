@@ -41,7 +41,8 @@ public sealed class JdbcAlteredTableTests(PostgreSql server)
             Assert.Equal(change.Value, await PostgreSql.QueryAsync(database, $"select v::text from {table} order by id desc"));
         }
 
-        Assert.Empty(sink.Rejected);
+        // Only the old types would have rounded the values.
+        Assert.Equal([0L, 2, 4, 6], sink.Rejected.Select(row => row.Offset));
     }
 
     [Fact]

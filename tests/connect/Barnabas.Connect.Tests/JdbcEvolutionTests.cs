@@ -175,7 +175,7 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
         var row = CapturedRow(("v", Schema.String, text));
         var error = await Record.ExceptionAsync(() => sink.PutAsync("t", row, CapturedRow(("v", Schema.String, "7"))));
         Assert.EndsWith(Statement, isTolerant ? sink.Warning : Assert.IsType<RetriableException>(error).Message);
-        Assert.Equal(isTolerant ? [sink.Warning] : [], sink.Rejected.Select(rejected => rejected.Reason));
+        Assert.Equal(isTolerant ? [sink.Warning!] : [], sink.Rejected.Select(rejected => rejected.Reason));
         Assert.Equal(isTolerant ? 7L : 0L, await PostgreSql.QueryAsync(database, "select coalesce(sum(v), 0) from t"));
 
         await PostgreSql.ExecuteAsync(database, $"truncate t; {Statement}");

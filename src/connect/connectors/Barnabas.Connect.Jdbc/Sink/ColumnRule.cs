@@ -195,6 +195,9 @@ internal sealed partial class ColumnRule
     {
         if (value is string text && Truncates(text))
             return _isPlain ? Fit.Mismatch : Fit.Rounded;
+        // PostgreSQL has no NUL character.
+        if (Converts && _isServer && !_isMySql && value is string given && given.Contains('\0', StringComparison.Ordinal))
+            return Fit.Mismatch;
         // SQLite formats a number with 15 digits.
         if (_isPlain && value is double real && IsSqliteText)
             value = real.ToString("R", CultureInfo.InvariantCulture);
