@@ -11,15 +11,14 @@ public sealed class BacklogAdviceTests(Servers servers)
     private const string Key = """{"schema":{"type":"struct","name":"t.Key","fields":[{"field":"id","type":"int32"}]},"payload":{"id":1}}""";
     private const string Number =
         """{"schema":{"type":"struct","name":"t.Value","fields":[{"field":"id","type":"int32"},{"field":"v","type":"int64"}]},"payload":{"id":1,"v":7}}""";
-    private const string Skip = @"--group \S+ --topic t --reset-offsets.*drop orders.*snapshot\.mode=always";
+    private const string Skip = @"--group \S+ --topic t --reset-offsets.*drop orders.*rebuild\.tables";
 
     [Theory]
-    [InlineData(2, "t", "true", "several partitions")]
-    [InlineData(2, "t", "false", "several partitions")]
-    [InlineData(1, "t,u", "true", "the topic u has the same destination")]
-    public async Task A_record_that_may_have_the_former_type_gets_no_SQL_that_discards_values(int partitions, string topics, string truncates, string obstacle)
+    [InlineData(2, "t", "several partitions")]
+    [InlineData(1, "t,u", "the topic u has the same destination")]
+    public async Task A_record_that_may_have_the_former_type_gets_no_SQL_that_discards_values(int partitions, string topics, string obstacle)
     {
-        var status = await FindStatusAsync("id int primary key, v timestamp", Key, Number, partitions, topics, truncates);
+        var status = await FindStatusAsync("id int primary key, v timestamp", Key, Number, partitions, topics);
 
         Assert.Matches($"(?s)column v of orders.*{obstacle}.*{Skip}", status);
         Assert.DoesNotContain("ALTER TABLE", status, StringComparison.Ordinal);
@@ -42,7 +41,7 @@ public sealed class BacklogAdviceTests(Servers servers)
     public async Task A_wait_names_its_table_and_topic(string columns, string reason) =>
         Assert.Matches($@"(?s)Writing to the table orders \(topic t\) failed: {reason}", await FindStatusAsync(columns, Key, Number));
 
-    private async Task<string> FindStatusAsync(string columns, string? key, string? value, int partitions = 1, string topics = "t", string truncates = "false")
+    private async Task<string> FindStatusAsync(string columns, string? key, string? value, int partitions = 1, string topics = "t")
     {
         var copy = await servers.CreateAsync("postgres", $"create table orders ({columns})");
         await using var sink = await ConnectorHarness.StartAsync(() => new JdbcSinkConnector());
@@ -55,7 +54,6 @@ public sealed class BacklogAdviceTests(Servers servers)
             ["connection.user"] = copy.Name,
             ["connection.password"] = DatabaseServer.Password,
             ["topics"] = topics,
-            ["truncate.enabled"] = truncates,
         };
         await sink.ConfigureAsync(
             Guide

@@ -4,8 +4,8 @@ using Barnabas.Connect.Cdc.Tests.Model;
 namespace Barnabas.Connect.Cdc.Tests;
 
 /// <summary>
-/// The model test of migrations. Writes and migrations are interleaved with stops of the connectors and kills. Afterwards the sink equals the source, or the
-/// status names the table and its remedy makes them equal. The seed selects the <see cref="Layout"/>.
+/// The model test of migrations. Writes and migrations are interleaved with stops of the connectors and kills. Afterwards the sink equals the source, or a
+/// status reports the difference and its remedy makes them equal. The seed selects the <see cref="Layout"/>.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class MigrationProcessTests(Servers servers, ITestOutputHelper output)
@@ -77,7 +77,11 @@ public sealed class MigrationProcessTests(Servers servers, ITestOutputHelper out
                 );
         }
 
-        output.WriteLine($"{all.Count(pipeline => pipeline.Remedies.Count > 0)} of {all.Count} seeds needed a remedy, and {failures.Count} failed.");
+        var comparisons = all.SelectMany(pipeline => pipeline.Comparisons).ToList();
+        output.WriteLine(
+            $"{all.Count(pipeline => pipeline.Remedies.Count > 0)} of {all.Count} seeds needed an operator, in {comparisons.Count(needed => needed)} of "
+                + $"{comparisons.Count} comparisons, and {failures.Count} failed."
+        );
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures.Values));
     }
 }

@@ -131,14 +131,16 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
         capture.Records.Clear();
         await database.QueryAsync(string.Concat(changes.Select(change => change.Statement + ";")) + "delete from plain");
 
-        await capture.RestartAsync();
-        await capture.TakeAsync(1);
+        await capture.RestartAsync("snapshot.mode=no_data");
+        await capture.TakeAsync(2);
 
-        Assert.All(changes, change => Assert.Equal(change.Table != "plain", capture.Warnings!.Contains($".{change.Table} (", StringComparison.Ordinal)));
-        await capture.RestartAsync("stale.table.handling.mode=snapshot", "status.update.interval.ms=100");
+        Assert.All(changes, change =>
+            Assert.Equal(change.Table is not ("plain" or "emptied"), capture.Warnings!.Contains($".{change.Table} (", StringComparison.Ordinal))
+        );
+        await capture.RestartAsync("rebuild.tables=*.*", "status.update.interval.ms=100");
         await capture.PollUntilAsync(() => !capture.Offset!.ContainsKey("stale_tables"));
         Assert.Equal(
-            ["r {'id':1,'a':'1.50','b':7}", "r {'id':1,'a':'1.50'}", "r {'id':1,'a':'2'}", "t null", "t null", "t null", "t null"],
+            ["r {'id':1,'a':'1.50','b':7}", "r {'id':1,'a':'1.50'}", "r {'id':1,'a':'2'}", "t null", "t null", "t null"],
             capture.Changes.Order(StringComparer.Ordinal)
         );
     }
@@ -222,7 +224,7 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
         Assert.Contains($"Failed to establish the columns of {database.Name}.u", await capture.FailureAsync(), StringComparison.Ordinal);
         Assert.Equal(["c {'id':1,'a':-2}"], capture.Changes);
         capture.Records.Clear();
-        await capture.RestartAsync("inconsistent.schema.handling.mode=warn", "stale.table.handling.mode=snapshot", "status.update.interval.ms=100");
+        await capture.RestartAsync("inconsistent.schema.handling.mode=warn", $"rebuild.tables={database.Name}.u", "status.update.interval.ms=100");
         Assert.Equal(["t null", "r {'id':1,'c':1}"], await capture.TakeAsync(2));
     }
 

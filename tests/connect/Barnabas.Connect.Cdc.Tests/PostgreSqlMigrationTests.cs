@@ -6,7 +6,7 @@ namespace Barnabas.Connect.Cdc.Tests;
 public sealed class PostgreSqlMigrationTests(Servers servers)
 {
     private const string Quick = "status.update.interval.ms=50";
-    private const string Repair = "stale.table.handling.mode=snapshot";
+    private const string Repair = "rebuild.tables=*.*";
     private const string ViaRoot = "publish.via.partition.root=true";
     private const string Table = """
         create type mood as enum ('low'); create table t (id int primary key, v int not null, s varchar(5), m mood); insert into t values (1, 1, 'a', 'low');
@@ -22,19 +22,19 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     [InlineData("alter table t add c float default random()", "the column c was added with a default")]
     [LongScenarioData("alter table t add c int default 1; vacuum full t", "the column c was added with a default")]
     [InlineData("alter table t alter v type int using v * 100", "the column v was rewritten")]
-    [LongScenarioData("delete from t; alter table t alter v type timestamp using null", "the column v was rewritten.*truncate.enabled=true")]
+    [LongScenarioData("delete from t; alter table t alter v type timestamp using null", "the column v was rewritten")]
     [InlineData("alter table t rename v to w", "the column w was renamed")]
     [InlineData("alter table t add c int; update t set c = 1; alter table t rename c to d", "the column d was renamed")]
     [LongScenarioData("alter table t drop s; alter table t add s text", "the column s was added after a column was dropped")]
     [LongScenarioData("alter type mood rename value 'low' to 'sad'", "a label of the column m was renamed")]
     [LongScenarioData("alter type mood rename value 'low' to 'sad'; alter type mood add value 'low' before 'sad'", "a label of the column m was renamed")]
-    [LongScenarioData("alter table t set unlogged; update t set v = 2; alter table t set logged", "may have been unlogged.*stale rows")]
-    [LongScenarioData("alter table t alter id type bigint using id + 1", "the column id was widened.*stale rows")]
+    [LongScenarioData("alter table t set unlogged; update t set v = 2; alter table t set logged", "may have been unlogged.*To rebuild")]
+    [LongScenarioData("alter table t alter id type bigint using id + 1", "the column id was widened")]
     [LongScenarioData("alter table t alter s type text using upper(s)", "the column s was rewritten")]
     [LongScenarioData("alter table t alter v type numeric(5,2)", "the column v was rewritten")]
-    [LongScenarioData("alter table t drop constraint t_pkey, add primary key (v)", @"its key changed to \(v\).*stale rows")]
-    [LongScenarioData("alter table t rename to u; delete from u; alter table u rename to t", "it was renamed to public.u.*stale rows")]
-    [LongScenarioData("drop table t; create table t (id int primary key)", "it was replaced.*stale rows")]
+    [LongScenarioData("alter table t drop constraint t_pkey, add primary key (v)", @"its key changed to \(v\).*To rebuild")]
+    [LongScenarioData("alter table t rename to u; delete from u; alter table u rename to t", "it was renamed to public.u.*To rebuild")]
+    [LongScenarioData("drop table t; create table t (id int primary key)", "it was replaced.*To rebuild")]
     public async Task A_migration_that_changes_rows_while_the_task_is_stopped_is_reported_until_the_table_is_copied(string migration, string reason)
     {
         var database = await servers.CreateAsync("postgres", Table);
@@ -42,7 +42,8 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         await capture.DisposeAsync();
         await database.QueryAsync(migration);
 
-        await capture.RestartAsync();
+        // This setting prevents the automatic copy, which would end the report.
+        await capture.RestartAsync("snapshot.mode=no_data");
         await capture.PollUntilAsync(() => Regex.IsMatch(capture.Warnings ?? "", $@"public\.\w \(.*{reason}"));
         await SettleAsync(capture, database);
         await capture.RestartAsync(Repair);
@@ -55,7 +56,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     public async Task An_added_generated_column_that_is_not_published_remains_in_the_status_after_a_copy_until_it_is_excluded()
     {
         var database = await servers.CreateAsync("postgres", Table + "create publication dbz_publication for all tables;");
-        await using var capture = await TestCapture.StartAsync(database, Quick, Repair);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
         await database.QueryAsync("alter table t add g int generated always as (v * 2) stored");
         await SettleAsync(capture, database);
 
@@ -74,7 +75,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
     [LongScenarioData(Table, "alter table t add hidden int default 1", "column.exclude.list=public.t.hidden")]
     [LongScenarioData(Table + "create publication dbz_publication for table t (id, s);", "update t set v = 2; alter table t add c int default 1")]
     [InlineData(Partitioned, "vacuum full; create table t_3 partition of t default; insert into t values (3)", ViaRoot)]
-    [LongScenarioData(Partitioned, "truncate t; insert into t values (1)", ViaRoot, "skipped.operations=none")]
+    [LongScenarioData(Partitioned, "truncate t; insert into t values (1)", ViaRoot)]
     public async Task A_migration_that_changes_no_captured_value_without_an_event_is_not_reported(string tables, string migration, params string[] settings)
     {
         var database = await servers.CreateAsync("postgres", tables);
@@ -86,13 +87,17 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         await SettleAsync(capture, database);
 
         Assert.Null(capture.Warnings);
+        Assert.Equal(
+            tables == Partitioned ? 2 : 1,
+            capture.Events.Count(change => change.Get("op") is "r" && (int)((Struct)change.Get("after")!).Get("id")! < 3)
+        );
     }
 
     [Theory]
-    [InlineData("alter table t alter id type bigint")]
-    [InlineData("update t set v = 2; alter table t alter v type bigint using v::bigint, alter s type text; update t set v = 3")]
-    [InlineData("alter table t alter v type numeric(12,2)")]
-    public async Task A_widening_is_noted_without_making_the_table_stale(string migration)
+    [InlineData("alter table t alter id type bigint", true)]
+    [InlineData("update t set v = 2; alter table t alter v type bigint using v::bigint, alter s type text; update t set v = 3", false)]
+    [InlineData("alter table t alter v type numeric(12,2)", false)]
+    public async Task A_widening_causes_a_copy_or_for_a_key_only_a_note(string migration, bool isKey)
     {
         var database = await servers.CreateAsync("postgres", Table);
         await using var capture = await TestCapture.StartAsync(database, Quick);
@@ -102,8 +107,8 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         await capture.RestartAsync();
         await SettleAsync(capture, database);
 
-        Assert.StartsWith("No action is needed for these widenings", capture.Warnings, StringComparison.Ordinal);
-        Assert.DoesNotContain("Sinks may differ", capture.Warnings, StringComparison.Ordinal);
+        Assert.Equal(isKey ? "No action is needed" : null, capture.Warnings?[..19]);
+        Assert.Equal(isKey ? 1 : 2, capture.Events.Count(change => change.Get("op") is "r"));
     }
 
     [Theory]
@@ -116,9 +121,8 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         "t t,t r",
         ViaRoot
     )]
-    [LongScenarioData("truncate t_1", "public.t_1 (it was truncated", "other t,t_1 t,other r")]
-    [LongScenarioData("drop table t_1", "public.t_1 (this partition of public.t was dropped", "other t,t_1 t,other r")]
-    public async Task Removing_the_rows_of_a_partition_is_reported_and_its_copy_covers_the_whole_table(
+    [LongScenarioData("drop table t_1", "public.t_1 (this partition of public.t was dropped", "t_1 t,other r")]
+    public async Task Removing_the_rows_of_a_partition_is_reported_until_a_requested_rebuild(
         string migration,
         string reason,
         string events,

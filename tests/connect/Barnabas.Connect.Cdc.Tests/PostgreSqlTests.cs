@@ -253,7 +253,7 @@ public sealed class PostgreSqlTests(Servers servers)
 
         Assert.Equal(["{'id':5}", "null", "null"], capture.Records.Select(record => capture.Json(record.Key)));
         Assert.Contains("REPLICA IDENTITY FULL", capture.Warnings, StringComparison.Ordinal);
-        Assert.Matches(@"public\.t \(a delete event has no key.*errors.tolerance=all.*stale rows", capture.Warnings);
+        Assert.Matches(@"public\.t \(a delete event has no key.*errors.tolerance=all.*To rebuild", capture.Warnings);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class RecordKeyTests(Servers servers)
         var keys = SerializeKeys(capture);
         Assert.Equal([0, 0, 2, 0, 0, 2, 2], keys.ConvertAll(key => keys.IndexOf(key)));
         Assert.StartsWith(capture.Json(capture.Records[2].Key)[..^1] + ",", capture.Json(capture.Events[2].Get("after")), StringComparison.Ordinal);
-        Assert.DoesNotContain("Sinks may differ", capture.Warnings ?? "", StringComparison.Ordinal);
+        Assert.DoesNotContain("Sinks may", capture.Warnings ?? "", StringComparison.Ordinal);
     }
 
     [Theory]
@@ -51,9 +51,9 @@ public sealed class RecordKeyTests(Servers servers)
         await database.QueryAsync($"{migration}; update t set v = 1");
         await capture.TakeAsync(2);
         await capture.PollUntilAsync(() => capture.Warnings is not null);
-        Assert.Matches("^Sinks may differ.*the type of its key changed.*stale rows", capture.Warnings);
+        Assert.Matches("^Sinks may have rows.*the type of its key changed.*To rebuild", capture.Warnings);
 
-        await capture.RestartAsync("stale.table.handling.mode=snapshot");
+        await capture.RestartAsync($"rebuild.tables={database.Namespace}.t");
         await capture.PollUntilAsync(() => capture.Events.Count >= 2 && !capture.Offset!.ContainsKey("stale_tables"));
 
         Assert.Equal(["t", "r"], capture.Events.Select(change => change.Get("op")));

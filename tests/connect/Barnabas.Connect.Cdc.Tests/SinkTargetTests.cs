@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Barnabas.Client;
 using Barnabas.Connect.Herding;
 using Barnabas.Connect.Jdbc;
@@ -8,10 +9,19 @@ using Barnabas.Testing;
 
 namespace Barnabas.Connect.Cdc.Tests;
 
-/// <summary>The tables that the JDBC sink rejects. The sources connect to localhost, and the sinks to 127.0.0.1.</summary>
+/// <summary>The tables that the JDBC sink rejects, or does not truncate. The sources connect to localhost, and the sinks to 127.0.0.1.</summary>
 public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
 {
     private const string Notes = "create table notes (id int, body text); insert into notes values (1, 'once');";
+
+    private static readonly string[] Sink =
+    [
+        "connector.class=JdbcSink",
+        "auto.create=true",
+        "task.restart.enable=false",
+        "transforms=unwrap",
+        "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState",
+    ];
 
     private TestBroker _broker = null!;
     private ConnectNode _node = null!;
@@ -133,6 +143,36 @@ public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
         await AwaitRowsAsync(database, "copy", 1);
     }
 
+    [Theory]
+    [InlineData("another sink", "the connector other writes to the same destination")]
+    [InlineData("another sink of another database", null)]
+    [InlineData("another source", "both write to the topic")]
+    public async Task A_truncation_is_applied_only_if_no_other_connector_feeds_the_table(string peer, string? obstacle)
+    {
+        const string Table = "create table t (id int primary key);";
+        var database = await servers.CreateAsync(
+            "postgres",
+            $"{Table} create table u (like t including all); insert into t values (1); insert into u values (2)"
+        );
+        var (copy, other) = (await servers.CreateAsync("postgres", Table), await servers.CreateAsync("postgres", $"{Table} insert into t values (2)"));
+        string[] replica = ["table.name.format=t", "insert.mode=upsert", "pk.mode=record_key", "delete.enabled=true"];
+        await CaptureAsync(database);
+        await SinkAsync(copy, [$"topics={database.Name}.public.t", .. replica]);
+        await AwaitRowsAsync(copy, "t", 1);
+        if (peer == "another source")
+            await PutAsync("other", other.Config($"topic.prefix={database.Name}"), ["connector.class=PostgresConnector"]);
+        else
+            await PutAsync("other", Connection(obstacle is null ? other : copy, "localhost"), [.. Sink, $"topics={database.Name}.public.u", .. replica]);
+        await AwaitRowsAsync(copy, "t", obstacle is null ? 1 : 2);
+
+        await database.QueryAsync("truncate t; insert into t values (3), (4)");
+
+        await AwaitRowsAsync(copy, "t", obstacle is null ? 2 : 4);
+        await Wait.UntilAsync("the status is up to date", () =>
+            Task.FromResult(_node.Herder.StatusOf("sink").Tasks.GetValueOrDefault(0) is { } task && Regex.IsMatch(task.Trace ?? "", obstacle ?? "^$"))
+        );
+    }
+
     private static Dictionary<string, string> Connection(TestDatabase database, string host) =>
         new()
         {
@@ -152,19 +192,7 @@ public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
         return PutAsync("source", database.Config(settings), [$"connector.class={plugin.ClassName}"]);
     }
 
-    private Task SinkAsync(TestDatabase database, params string[] settings) =>
-        PutAsync(
-            "sink",
-            Connection(database, "127.0.0.1"),
-            [
-                "connector.class=JdbcSink",
-                "auto.create=true",
-                "task.restart.enable=false",
-                "transforms=unwrap",
-                "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState",
-                .. settings,
-            ]
-        );
+    private Task SinkAsync(TestDatabase database, params string[] settings) => PutAsync("sink", Connection(database, "127.0.0.1"), [.. Sink, .. settings]);
 
     private async Task PutAsync(string name, Dictionary<string, string> config, string[] settings)
     {

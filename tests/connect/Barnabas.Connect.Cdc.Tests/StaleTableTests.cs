@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Cdc.Tests;
 public sealed class StaleTableTests(Servers servers)
 {
     private const string Quick = "status.update.interval.ms=50";
-    private const string Repair = "stale.table.handling.mode=snapshot";
+    private const string Skip = "skipped.operations=t";
     private const string Table = "create table t (id int primary key, v int); insert into t values (1, 0);";
     private const string Keyless = "create table t (v int); insert into t values (1), (2), (3);";
 
@@ -15,19 +15,21 @@ public sealed class StaleTableTests(Servers servers)
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task A_skipped_truncation_is_reported_across_restarts_until_a_copy_that_follows_the_backlog(string server)
+    public async Task A_skipped_truncation_is_reported_across_restarts_until_a_requested_copy_that_follows_the_backlog(string server)
     {
         var database = await servers.CreateAsync(server, Table);
-        await using var capture = await TestCapture.StartAsync(database, Quick);
+        await using var capture = new TestCapture(database, Quick);
+        await capture.RestartAsync(Skip);
+        await capture.TakeAsync(1);
         await database.QueryAsync("truncate t; insert into t values (2, 0)");
-        await capture.TakeAsync(2);
+        await capture.TakeAsync(1);
         await capture.RestartAsync();
         await capture.PollUntilAsync(() => capture.Warnings is not null);
-        Assert.Matches($@"{database.Namespace}\.t \(it was truncated.*{Repair}.*truncate.enabled=true", capture.Warnings);
+        Assert.Matches($@"{database.Namespace}\.t \(it was truncated.*set {Rebuild(database)} on", capture.Warnings);
         await capture.DisposeAsync();
         await database.QueryAsync("update t set v = 1; update t set v = 2");
 
-        await capture.RestartAsync(Repair);
+        await capture.RestartAsync(Rebuild(database));
 
         Assert.Equal(["u {'id':2,'v':1}", "u {'id':2,'v':2}", "t null", "r {'id':2,'v':2}"], await capture.TakeAsync(4));
         Assert.Null(capture.Warnings);
@@ -36,23 +38,20 @@ public sealed class StaleTableTests(Servers servers)
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task The_signal_in_the_status_discards_only_the_present_report_of_the_named_table(string server)
+    public async Task A_signal_discards_only_the_present_report_of_the_named_table(string server)
     {
         const string Others =
             "create table u (id int primary key); create table signals (id varchar(42) primary key, type varchar(32) not null, data varchar(2048));";
         var database = await servers.CreateAsync(server, Table + Others);
         var (t, u) = ($"{database.Namespace}.t", $"{database.Namespace}.u");
-        await using var capture = await TestCapture.StartAsync(database, Quick, $"table.include.list={t},{u}");
+        await using var capture = await TestCapture.StartAsync(database, Quick, Skip, $"table.include.list={t},{u}");
         await database.QueryAsync("truncate t; truncate u");
         await capture.PollUntilAsync(() => IsReported(t) && IsReported(u));
-        Assert.Contains("set signal.data.collection", capture.Warnings, StringComparison.Ordinal);
-        Assert.DoesNotContain("=ignore", capture.Warnings, StringComparison.Ordinal);
-        var signal = capture.Warnings!.Split('\n').Single(line => line.Contains("INSERT", StringComparison.Ordinal)).Split("shown: ")[1];
         await capture.RestartAsync($"signal.data.collection={database.Namespace}.signals");
         await database.QueryAsync("insert into u values (1)");
         await capture.PollUntilAsync(() => capture.Changes.Contains("c {'id':1}"));
 
-        await database.QueryAsync(signal.Replace("TABLE", t, StringComparison.Ordinal) + "; insert into u values (2)");
+        await database.QueryAsync($$"""insert into signals values ('1', 'discard-report', '{"data-collections": ["{{t}}"]}'); insert into u values (2)""");
         await capture.PollUntilAsync(() => capture.Changes.Contains("c {'id':2}"));
         await capture.RestartAsync();
 
@@ -73,12 +72,13 @@ public sealed class StaleTableTests(Servers servers)
         string? warnings = null;
         var config = new Config.CdcConfig(PostgreSql.PostgreSqlDatabase.Kind, Guide.Example("postgresql", []).ToDictionary());
         var status = new CaptureStatus(time, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance) { Warns = text => warnings = text };
-        var stale = new StaleTables(config, new(time, status.Logger), new(config, status, null), null);
+        var stale = new StaleTables(config, new(time, status.Logger), null);
         stale.Add(new(new("public", "orders"), Staleness.Values, "v changed") { IsWidening = isWidening });
         stale.Add(new(new("public", "orders"), Staleness.Values, "w changed") { IsWidening = true });
         stale.Save(offset);
 
-        stale = new StaleTables(config, status, new(config, status, null), new(offset));
+        stale = new StaleTables(config, status, new(offset));
+        stale.OnNotCopied(new("public", "orders"), "it has no key");
         Assert.StartsWith(remaining ?? "No action is needed", warnings, StringComparison.Ordinal);
         time.Advance(TimeSpan.FromDays(7));
         stale.Save([]);
@@ -92,12 +92,13 @@ public sealed class StaleTableTests(Servers servers)
     {
         var database = await servers.CreateAsync(server, "create table t (id int primary key);");
         await using var capture = await TestCapture.StartAsync(database, Quick, "max.batch.size=1", "include.schema.changes=false");
+        await capture.RestartAsync(Skip);
         await database.QueryAsync("truncate t; insert into t values (1), (2), (3), (4)");
         await capture.TakeAsync(4);
 
         for (int count; (count = capture.Events.Count) < 5; )
         {
-            await capture.RestartAsync(Repair);
+            await capture.RestartAsync(Rebuild(database));
             await capture.PollUntilAsync(() => capture.Events.Count > count);
         }
 
@@ -105,17 +106,35 @@ public sealed class StaleTableTests(Servers servers)
     }
 
     [Theory]
-    [InlineData("skipped.operations=none", 3)]
-    [InlineData("stale.table.handling.mode=ignore", 2)]
-    public async Task A_truncation_that_has_an_event_or_is_ignored_is_not_reported(string setting, int events)
+    [MemberData(nameof(All))]
+    public async Task By_default_a_truncation_has_an_event_and_outdated_values_are_copied_without_one(string server)
     {
-        var database = await servers.CreateAsync("postgres", Table);
-        await using var capture = await TestCapture.StartAsync(database, setting);
+        var database = await servers.CreateAsync(server, Table);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
 
         await database.QueryAsync("truncate t; insert into t values (2, 0)");
+        Assert.Equal(["r {'id':1,'v':0}", "t null", "c {'id':2,'v':0}"], await capture.TakeAsync(3));
+        await database.QueryAsync("alter table t add n int default 7");
 
-        Assert.Equal("c {'id':2,'v':0}", (await capture.TakeAsync(events))[^1]);
+        Assert.Equal(["r {'id':2,'v':0,'n':7}"], await capture.TakeAsync(1));
         Assert.Null(capture.Warnings);
+    }
+
+    [Fact]
+    public async Task A_request_takes_effect_once_and_not_in_a_new_connector()
+    {
+        var database = await servers.CreateAsync("postgres", Table);
+        await using var capture = await TestCapture.StartAsync(database, Quick, Rebuild(database));
+        await PostgreSqlMigrationTests.SettleAsync(capture, database);
+        Assert.Single(await capture.TakeAsync(1));
+
+        foreach (var setting in (string[])["rebuild.tables=public.t@2", "rebuild.tables=public.t@2"])
+        {
+            await capture.RestartAsync(setting);
+            await PostgreSqlMigrationTests.SettleAsync(capture, database);
+        }
+
+        Assert.Equal(["r {'id':1,'v':0}"], capture.Changes);
     }
 
     [Theory]
@@ -162,8 +181,7 @@ public sealed class StaleTableTests(Servers servers)
             server,
             string.Concat(tables.Select(table => $"create table {table} (id int primary key, v int); insert into {table} values (1, null), (2, 0);"))
         );
-        await using var capture = await TestCapture.StartAsync(database, Quick);
-        await capture.TakeAsync(10);
+        await using var capture = await TestCapture.StartAsync(database, Quick, "snapshot.mode=no_data");
         await database.QueryAsync(
             "alter table later add c int; alter table deleted add c int; alter table written add c int;"
                 + "delete from deleted where id = 2; update written set c = 1 where id = 2"
@@ -186,34 +204,20 @@ public sealed class StaleTableTests(Servers servers)
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task The_warning_about_a_dropped_table_ends_when_it_is_restored_and_copied(string server)
+    public async Task The_warning_about_a_dropped_table_ends_when_it_is_restored_and_rebuilt(string server)
     {
         var database = await servers.CreateAsync(server, Table);
-        await using var capture = await TestCapture.StartAsync(database, Quick, Repair);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
         await database.QueryAsync("drop table t");
         await capture.PollUntilAsync(() => capture.Warnings?.Contains("no delete events", StringComparison.Ordinal) == true);
 
         await database.QueryAsync(Table);
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains(Rebuild(database), StringComparison.Ordinal) == true);
+        Assert.DoesNotContain("t null", capture.Changes);
+        await capture.RestartAsync(Rebuild(database));
         await capture.PollUntilAsync(() => capture.Changes.Contains("t null") && !capture.Offset!.ContainsKey("stale_tables"));
 
         Assert.Null(capture.Warnings);
-    }
-
-    [Fact]
-    public async Task A_table_without_a_key_is_truncated_before_each_start_of_its_copy()
-    {
-        var database = await servers.CreateAsync("mysql", Keyless);
-        await using var capture = await TestCapture.StartAsync(database, Quick, "max.batch.size=1", "include.schema.changes=false");
-        await capture.TakeAsync(3);
-        await database.QueryAsync("alter table t add n int default 7");
-        await capture.PollUntilAsync(() => capture.Warnings is not null);
-        Assert.Matches("truncate.enabled=true.*duplicates the rows of a table without a key", capture.Warnings);
-
-        await capture.RestartAsync(Repair);
-        Assert.Equal(["t null", "r {'v':1,'n':7}"], await capture.TakeAsync(2));
-        await capture.RestartAsync(Repair);
-
-        Assert.Equal(["t null", "r {'v':1,'n':7}", "r {'v':2,'n':7}", "r {'v':3,'n':7}"], await capture.TakeAsync(4));
     }
 
     [Theory]
@@ -221,8 +225,8 @@ public sealed class StaleTableTests(Servers servers)
     [InlineData("mariadb")]
     public async Task A_row_that_is_inserted_while_a_copy_starts_is_not_both_copied_and_streamed(string server)
     {
-        var database = await servers.CreateAsync(server, Keyless);
-        await using var capture = await TestCapture.StartAsync(database, Quick, Repair, "include.schema.changes=false");
+        var database = await servers.CreateAsync(server, Keyless + "alter table t add primary key (v);");
+        await using var capture = await TestCapture.StartAsync(database, Quick, "include.schema.changes=false");
         await capture.TakeAsync(3);
 
         // The task reaches the end of the log, and then waits for the lock when it checks that the table is readable.
@@ -241,7 +245,7 @@ public sealed class StaleTableTests(Servers servers)
         await RunAsync("insert into t (v) values (4); unlock tables");
         await capture.PollUntilAsync(() => capture.Changes.Contains("c {'v':4,'n':7}") && capture.Changes.Contains("r {'v':3,'n':7}"));
 
-        Assert.Equal(["t null", "r {'v':1,'n':7}", "r {'v':2,'n':7}", "r {'v':3,'n':7}", "c {'v':4,'n':7}"], capture.Changes);
+        Assert.Equal(["r {'v':1,'n':7}", "r {'v':2,'n':7}", "r {'v':3,'n':7}", "c {'v':4,'n':7}"], capture.Changes);
 
         async Task<object?> RunAsync(string statement)
         {
@@ -251,36 +255,38 @@ public sealed class StaleTableTests(Servers servers)
     }
 
     [Fact]
-    public async Task A_table_without_a_key_that_cannot_be_truncated_is_copied_only_on_request()
+    public async Task A_table_without_a_key_is_copied_only_on_request()
     {
         var database = await servers.CreateAsync("mysql", Keyless);
-        var table = $"{database.Namespace}.t";
-        string[] query = [$"snapshot.select.statement.overrides={table}", $"snapshot.select.statement.overrides.{table}=select * from {table}"];
-        await using var capture = await TestCapture.StartAsync(database, [Quick, Repair, .. query]);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
         await capture.TakeAsync(3);
 
         await database.QueryAsync("alter table t add n int default 7");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("snapshot.mode=always", StringComparison.Ordinal) == true);
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains(Rebuild(database), StringComparison.Ordinal) == true);
         await database.QueryAsync("insert into t (v) values (4)");
         Assert.Equal(["c {'v':4,'n':7}"], await capture.TakeAsync(1));
-        await capture.RestartAsync("snapshot.mode=always");
+        await capture.RestartAsync(Rebuild(database));
 
         Assert.Equal(Enumerable.Range(1, 4).Select(v => $"r {{'v':{v},'n':7}}"), await capture.TakeAsync(4));
         await capture.PollUntilAsync(() => capture.Warnings is null);
     }
 
     [Theory]
-    [InlineData("column.exclude.list=public.t.v", "column.exclude.list=")]
-    [InlineData("column.include.list=public.t.id,public.u.*", "column.include.list=public.*")]
-    public async Task A_column_that_the_filter_no_longer_omits_is_reported(string before, string after)
+    [InlineData("column.exclude.list=public.t.v", "column.exclude.list=", "r {'id':1,'v':'a'}")]
+    [InlineData("column.include.list=public.t.id,public.u.*", "column.include.list=public.*", "r {'id':1,'v':'a'}")]
+    [InlineData("column.exclude.list=", "column.mask.with.2.chars=public.t.v", "r {'id':1,'v':'**'}")]
+    public async Task A_table_is_copied_again_after_a_change_of_its_column_filter_or_masks(string before, string after, string row)
     {
-        var database = await servers.CreateAsync("postgres", Table + "create table u (id int primary key, v int);");
+        var database = await servers.CreateAsync(
+            "postgres",
+            "create table t (id int primary key, v text); create table u (like t including all); insert into t values (1, 'a')"
+        );
         await using var capture = await TestCapture.StartAsync(database, Quick, before);
+        await capture.TakeAsync(1);
 
         await capture.RestartAsync(after);
-        await capture.PollUntilAsync(() => capture.Warnings is not null);
 
-        Assert.Contains(": public.t (the column v is no longer filtered out). ", capture.Warnings, StringComparison.Ordinal);
+        Assert.Equal([row], await capture.TakeAsync(1));
     }
 
     [Fact]
@@ -321,12 +327,12 @@ public sealed class StaleTableTests(Servers servers)
     {
         const int Updates = 1000;
         var database = await servers.CreateAsync("postgres", Table);
-        await using var capture = await TestCapture.StartAsync(database, Quick, Repair);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
         await capture.TakeAsync(1);
-        await database.QueryAsync("truncate t; insert into t values (1, 0)");
+        await database.QueryAsync("alter table t add n int default 7");
 
         var writing = database.QueryAsync(string.Concat(Enumerable.Repeat("update t set v = v + 1; select pg_sleep(0.002);", Updates)));
-        await capture.PollUntilAsync(() => capture.Events.Count >= Updates + 3);
+        await capture.PollUntilAsync(() => capture.Events.Count >= Updates + 1);
         await writing;
 
         var values = capture.Events.Select(change => change.Get("after")).OfType<Struct>().Select(row => (int)row.Get("v")!).ToList();
@@ -338,10 +344,14 @@ public sealed class StaleTableTests(Servers servers)
     public async Task A_table_that_cannot_be_read_gets_no_truncate_event_and_remains_reported()
     {
         var database = await servers.CreateAsync("postgres", Table);
-        await using var capture = await TestCapture.StartAsync(database, Quick, Repair);
+        await using var capture = await TestCapture.StartAsync(database, Quick);
         await capture.TakeAsync(1);
+        await capture.RestartAsync(Skip);
+        await database.QueryAsync("truncate t");
+        await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("stale_tables"));
 
-        await database.QueryAsync($"alter role {database.Name} nosuperuser replication; truncate t;");
+        await database.QueryAsync($"alter role {database.Name} nosuperuser replication");
+        await capture.RestartAsync(Rebuild(database));
         await capture.PollUntilAsync(() => capture.Warnings?.Contains("Failed to copy public.t again", StringComparison.Ordinal) == true);
         await database.QueryAsync("insert into t values (2, 0)");
 
@@ -362,7 +372,7 @@ public sealed class StaleTableTests(Servers servers)
         string? warnings = null;
         var status = new CaptureStatus(TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance) { Warns = text => warnings = text };
         var config = new Config.CdcConfig(PostgreSql.PostgreSqlDatabase.Kind, keys);
-        var stale = new StaleTables(config, status, new(config, status, null), null);
+        var stale = new StaleTables(config, status, null);
 
         for (var table = 0; table < 1000; table++)
             stale.Add(new(new("public", $"t{table}"), Staleness.Values, "it was rewritten"));
@@ -373,4 +383,6 @@ public sealed class StaleTableTests(Servers servers)
         Assert.InRange(stale.Reports.Count, 2, 300);
         Assert.Contains(stale.Reports, report => report.Table == StaleTables.AllTables && report.Kind == Staleness.Rows);
     }
+
+    private static string Rebuild(TestDatabase database) => $"rebuild.tables={database.Namespace}.t@1";
 }

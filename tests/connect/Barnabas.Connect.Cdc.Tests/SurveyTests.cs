@@ -23,7 +23,7 @@ public sealed class SurveyTests(Servers servers)
         await database.Log.InitializeAsync(beginsSnapshot: false, token);
         var (keys, coverage) = (new RecordKeys(config, status, null), new TableCoverage(config.FiltersHash, database.PartsVersion, null));
         var writer = new EventWriter(config, null, ConnectHeaders.Empty, TimeProvider.System) { Keys = keys };
-        var tables = new CapturedTables(config, database, status, coverage, new(config, status, keys, null), null)
+        var tables = new CapturedTables(config, database, status, coverage, new(config, status, null), null)
         {
             ReportIfUnordered = _ => { },
             OnReported = _ => { },

@@ -51,7 +51,7 @@ public sealed class TableCoverageTests(Servers servers)
         await capture.RestartAsync();
 
         Assert.Equal(["r {'id':0,'v':0}", "r {'id':0,'v':1}"], await capture.TakeAsync(2));
-        Assert.Matches("public.t.*was replaced.*To delete stale rows", capture.Warnings);
+        Assert.Matches("public.t.*was replaced.*To rebuild", capture.Warnings);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class TableCoverageTests(Servers servers)
         await capture.RestartAsync();
 
         Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
-        Assert.Matches("public.t.*was replaced.*To delete stale rows", capture.Warnings);
+        Assert.Matches("public.t.*was replaced.*To rebuild", capture.Warnings);
     }
 
     [Fact]
@@ -109,43 +109,41 @@ public sealed class TableCoverageTests(Servers servers)
         await database.QueryAsync("insert into t values (2)");
 
         Assert.Equal(["c {'id':2}"], await capture.TakeAsync(1));
-        Assert.Matches("public.t.*was replaced.*To delete stale rows", capture.Warnings);
+        Assert.Matches("public.t.*was replaced.*To rebuild", capture.Warnings);
     }
 
     [Fact]
-    public async Task A_renamed_table_is_reported_but_not_copied()
+    public async Task A_renamed_table_is_copied_to_its_new_topic()
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1);");
         await using var capture = await TestCapture.StartAsync(database, Quick);
 
         await database.QueryAsync("alter table t rename to u");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("public.u (it has rows from before it was renamed", StringComparison.Ordinal) == true);
-        await database.QueryAsync("insert into u values (2)");
+        await capture.PollUntilAsync(() => capture.Events.Count == 2);
 
-        Assert.Equal(["r {'id':1}", "c {'id':2}"], await capture.TakeAsync(2));
+        Assert.Equal(["t r", "u r"], capture.Events.Select(change => $"{((Struct)change.Get("source")!).Get("table")} {change.Get("op")}"));
     }
 
     [Theory]
     [InlineData("postgres")]
     [InlineData("mariadb")]
-    public async Task A_table_that_is_added_to_the_filters_is_reported_until_an_incremental_snapshot_has_copied_it(string server)
+    public async Task A_table_that_is_added_to_the_filters_is_copied_or_reported_if_it_has_no_key(string server)
     {
         var database = await servers.CreateAsync(
             server,
-            "create table s (id varchar(42) primary key, type varchar(32), data text); create table a (id int primary key);"
-                + "create table b (id int primary key); insert into b values (1); create table c (id int primary key);"
+            "create table a (id int primary key); create table b (id int primary key); create table c (id int);"
+ + "insert into b values (1); insert into c values (2)"
         );
         var (schema, all) = (database.Namespace, $"table.include.list={database.Namespace}.[abc]");
-        await using var capture = await TestCapture.StartAsync(database, $"signal.data.collection={schema}.s", $"table.include.list={schema}.a", Quick);
+        await using var capture = await TestCapture.StartAsync(database, $"table.include.list={schema}.a", Quick);
 
         await capture.RestartAsync(all);
-        await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("uncopied_tables"));
-        await capture.RestartAsync(all);
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains($"no events: {schema}.b. Request", StringComparison.Ordinal) == true);
-        Assert.Empty(capture.Events);
-        await database.QueryAsync($$"""insert into s values ('1', 'execute-snapshot', '{"data-collections": ["{{schema}}.b"]}')""");
-
         Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+        await capture.RestartAsync(all);
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains($"no events: {schema}.c. To copy", StringComparison.Ordinal) == true);
+        await capture.RestartAsync(all, $"rebuild.tables={schema}.c@1");
+
+        Assert.Equal(["r {'id':2}"], await capture.TakeAsync(1));
         Assert.Null(capture.Warnings);
     }
 

@@ -120,7 +120,7 @@ public abstract class SinkContract
     [Theory]
     [InlineData("_mget", "write.method=upsert")]
     [InlineData("_bulk", "")]
-    [InlineData("_search", "truncate.enabled=true")]
+    [InlineData("_search", SinkScenario.Deletes)]
     public async Task A_task_that_has_lost_its_partition_leaves_the_newer_document(string heldRequest, string settings)
     {
         await using var scenario = await StartAsync(partitions: 1);
@@ -335,7 +335,7 @@ public abstract class SinkContract
         await using var scenario = await StartAsync(partitions: partitions);
         var truncation = Event(null, "t", "null");
         await scenario.ProduceAsync(truncation, Event(1, "c", "{'n':1}"), Event(2, "c", "{'n':2}"), truncation, Event(2, "c", "{'n':3}"));
-        await scenario.ConfigureAsync($"truncate.enabled=true|key.converter={JsonClass}|key.converter.schemas.enable=false", settings);
+        await scenario.ConfigureAsync($"{SinkScenario.Deletes}|key.converter={JsonClass}|key.converter.schemas.enable=false", settings);
         await scenario.AwaitCountsAsync(delivered: partitions == 1 ? 5 : 3, skipped: partitions == 1 ? 0 : 2);
 
         // A late copy of a delete must not remove the newer row.

@@ -69,14 +69,14 @@ public sealed class MySqlEvolutionTests(MySqlServer server)
     public async Task Every_pair_of_column_type_and_field_type_keeps_the_value_or_has_a_remedy_that_works()
     {
         var database = await server.CreateDatabaseAsync();
-        await using var sink = await StartAsync(database, "auto.evolve=true", "truncate.enabled=true");
+        await using var sink = await StartAsync(database, "auto.evolve=true", "delete.enabled=true", "pk.mode=record_key", "pk.fields=id");
         var pairs = new TypePairs(
             database.QueryAsync,
             async names => (await database.QueryAsync($"select {string.Join(", ", names)} from t where id = 2"))[0].Split('|'),
             async row =>
             {
                 sink.Rejected.Clear();
-                await sink.PutAsync(row);
+                await sink.PutRecordsAsync(sink.Record(row, Schema.Int32, 2));
                 return sink.Rejected.Select(rejected => rejected.Reason).FirstOrDefault();
             },
             "alter table t modify v0 text"
@@ -135,11 +135,12 @@ public sealed class MySqlEvolutionTests(MySqlServer server)
     public async Task An_exact_copy_waits_if_the_key_of_the_records_has_changed()
     {
         var database = await server.CreateDatabaseAsync("create table t (id int primary key, tenant int)");
-        await using var sink = await StartAsync(database, "truncate.enabled=true", "insert.mode=upsert", "pk.mode=record_value");
+        await using var sink = await StartAsync(database, "delete.enabled=true", "insert.mode=upsert", "pk.mode=record_key");
         var rows = Enumerable.Range(1, 2).Select(tenant => Row(("id", Schema.Int32, 1), ("tenant", Schema.Int32, tenant)));
-        Assert.Contains("key has changed", (await Assert.ThrowsAsync<Errors.RetriableException>(() => sink.PutAsync(rows))).Message);
+        var records = rows.Select(row => sink.Record(row, row.Schema, row)).ToList();
+        Assert.Contains("key has changed", (await Assert.ThrowsAsync<Errors.RetriableException>(() => sink.PutRecordsAsync(records))).Message);
         await database.QueryAsync("alter table t drop primary key, add primary key (id, tenant)");
-        await sink.PutAsync(rows);
+        await sink.PutRecordsAsync(records);
         Assert.Equal(["2"], await database.QueryAsync("select count(*) from t"));
     }
 

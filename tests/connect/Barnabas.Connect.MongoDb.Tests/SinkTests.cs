@@ -30,10 +30,9 @@ public sealed class SinkTests(MongoServer server)
     }
 
     [Theory]
-    [InlineData("truncate.enabled=true|bulk.write.ordered=false", "2 3", null)]
-    [InlineData("truncate.enabled=true|value.converter=org.apache.kafka.connect.json.JsonConverter|value.converter.schemas.enable=false", "2 3", null)]
-    [InlineData("truncate.enabled=false", "1 2 3", "truncate.enabled=true")]
-    [InlineData("truncate.enabled=true|topics=t,u|collection=t", "1 2 3", "u has the same destination")]
+    [InlineData("topic.override.t.truncate.enabled=false|bulk.write.ordered=false", "2 3", null)]
+    [InlineData("value.converter=org.apache.kafka.connect.json.JsonConverter|value.converter.schemas.enable=false", "2 3", null)]
+    [InlineData("topics=t,u|collection=t", "1 2 3", "u has the same destination")]
     public async Task A_truncation_is_applied_in_order_or_counted_as_skipped(string settings, string expected, string? reason)
     {
         var database = await server.NewDatabaseAsync();
@@ -47,6 +46,19 @@ public sealed class SinkTests(MongoServer server)
             );
 
         static Client.Producer.ProducerRecord<byte[]?, byte[]?> Insert(int id) => Keyed($$"""{"id":{{id}}}""", """{"op":"c","after":{"v":1}}""");
+    }
+
+    [Fact]
+    public async Task A_dropped_source_collection_is_reported_and_empties_nothing()
+    {
+        var database = await server.NewDatabaseAsync();
+        await database.InsertAsync("{_id: 1}");
+        await using var connect = await server.StartSinkAsync(database, Cdc + "mongodb.ChangeStreamHandler");
+        await connect.ProduceAsync("t", "{operationType: 'drop', ns: {db: 'd', coll: 't'}}");
+        await connect.WaitUntilAsync("the status has the difference", () =>
+            connect.Status?.Tasks.GetValueOrDefault(0)?.Trace?.Contains("the source collection was dropped", StringComparison.Ordinal) == true
+        );
+        Assert.Single(await database.ReadAsync());
     }
 
     [Theory]

@@ -113,6 +113,21 @@ public sealed class SourceFormatTests
         return ((Struct)Format($"{DocumentsOnly}output.format.value=schema|output.schema.value={schema}", $"{{t: {value}}}").Value!).Get("t");
     }
 
+    [Theory]
+    [InlineData("publish.full.document.only=false", "d.new")]
+    [InlineData(DocumentsOnly + "publish.full.document.only.tombstone.on.delete=true", "d.old d.new")]
+    [InlineData("publish.full.document.only=true", "")]
+    public void A_rename_reaches_the_replicas_of_both_collections(string settings, string topics)
+    {
+        var change = BsonDocument.Parse("{_id: {_data: '82'}, operationType: 'rename', ns: {db: 'd', coll: 'old'}, to: {db: 'd', coll: 'new'}}");
+        var records = new SourceConfig(Settings(settings)).Formatter.FormatRemovals(
+            change,
+            new Dictionary<string, object?>(),
+            new Dictionary<string, object?>()
+        );
+        Assert.Equal(topics, string.Join(' ', records.Select(record => record.Topic)));
+    }
+
     private static SourceRecord Format(string settings, string document) =>
         new SourceConfig(Settings(settings)).Formatter.Format(
             BsonDocument.Parse(

@@ -16,8 +16,8 @@ public sealed class SourceTests(MongoServer server)
         await database.Collection().DeleteOneAsync(new BsonDocument("_id", 1));
         await database.DropCollectionAsync("t");
         await database.InsertAsync("{_id: 2}");
-        var records = (await connect.ReadAsync($"{database.Name}.t", 3)).Select(record => $"{Text(record.Key)} {Text(record.Value)}".Replace('"', '\''));
-        Assert.Equal(["{'_id': 1} {'_id': 1}", "{'_id': 1} null", "{'_id': 2} {'_id': 2}"], records);
+        var records = (await connect.ReadAsync($"{database.Name}.t", 4)).Select(record => $"{Text(record.Key)} {Text(record.Value)}".Replace('"', '\''));
+        Assert.Equal(["{'_id': 1} {'_id': 1}", "{'_id': 1} null", "null null", "{'_id': 2} {'_id': 2}"], records);
         await connect.WaitUntilAsync("an offset is committed", async () => await connect.OffsetAsync() is not null);
         Assert.Equal($"mongodb://127.0.0.1:{server.Port}/{database.Name}.t", (await connect.GetOffsetsAsync()).Single().Key["ns"]);
     }

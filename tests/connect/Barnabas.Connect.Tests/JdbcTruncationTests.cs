@@ -14,7 +14,7 @@ public sealed class JdbcTruncationTests(PostgreSql server)
     private const string Contents =
         "select concat((select string_agg(id::text, ',' order by id) from p), '|', (select string_agg(id || '>' || p, ',' order by id) from c))";
 
-    private static readonly (string, string)[] Settings = [("truncate.enabled", "true"), ("max.retries", "100")];
+    private static readonly (string, string)[] Settings = [("delete.enabled", "true"), ("pk.mode", "record_key"), ("pk.fields", "id"), ("max.retries", "100")];
 
     public static MatrixTheoryData<string, bool> Cases =>
         new(["on delete cascade", "on delete set null", "on delete restrict", "", "deferrable initially deferred"], [true, false]);
@@ -69,7 +69,7 @@ public sealed class JdbcTruncationTests(PostgreSql server)
     public async Task Foreign_keys_apply_again_to_the_rows_after_a_truncation()
     {
         var (url, database, _) = await CreateAsync("", isSuperuser: true);
-        await using var sink = await StartAsync(url, isTolerant: true, ("truncate.enabled", "true"), ("max.retries", "0"));
+        await using var sink = await StartAsync(url, isTolerant: true, [.. Settings, ("max.retries", "0")]);
         await sink.PutAsync([Truncation(sink, "p"), Insert(sink, "c", 9)]);
         Assert.Equal(1, Assert.Single(sink.Rejected).Offset);
         Assert.Equal("|1>1,2>2", await PostgreSql.QueryAsync(database, Contents));
@@ -126,7 +126,7 @@ public sealed class JdbcTruncationTests(PostgreSql server)
         };
 
     private static SinkRecord Insert(JdbcSink sink, string table, int id) =>
-        sink.Record(table, table == "p" ? Row(("id", Schema.Int32, id)) : Row(("id", Schema.Int32, id), ("p", Schema.Int32, id)));
+        sink.Record(table, table == "p" ? Row(("id", Schema.Int32, id)) : Row(("id", Schema.Int32, id), ("p", Schema.Int32, id)), Schema.Int32, id);
 
     private async Task<(string Url, string Database, string User)> CreateAsync(string action, bool isSuperuser)
     {

@@ -16,7 +16,15 @@ public sealed class JdbcTypeKindTests(PostgreSql server)
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(database, "create type mood as enum ('a')");
-        await using var sink = await StartAsync(url, isTolerant: true, ("auto.evolve", "true"), ("truncate.enabled", "true"), ("max.retries", "100"));
+        await using var sink = await StartAsync(
+            url,
+            isTolerant: true,
+            ("auto.evolve", "true"),
+            ("delete.enabled", "true"),
+            ("pk.mode", "record_key"),
+            ("pk.fields", "id"),
+            ("max.retries", "100")
+        );
         var pairs = new TypePairs(
             statements => PostgreSql.ExecuteAsync(database, statements),
             async names =>
@@ -25,7 +33,7 @@ public sealed class JdbcTypeKindTests(PostgreSql server)
             async row =>
             {
                 sink.Rejected.Clear();
-                await sink.PutAsync("t", row);
+                await sink.PutAsync([sink.Record("t", row, Schema.Int32, 2)]);
                 return sink.Rejected.Select(rejected => rejected.Reason).FirstOrDefault();
             },
             "alter table t alter v0 type text"
@@ -89,15 +97,15 @@ public sealed class JdbcTypeKindTests(PostgreSql server)
 
     [Theory]
     [InlineData("timestamp", "auto.evolve", "1970-01-01 00:00:01")]
-    [InlineData("timestamp", "truncate.enabled", "1970-01-01 00:00:01")]
+    [InlineData("timestamp", "delete.enabled", "1970-01-01 00:00:01")]
     [InlineData("bigint", "auto.evolve", "1000")]
     public async Task A_column_that_differs_from_its_field_on_purpose_keeps_its_epoch_times(string type, string setting, string expected)
     {
         var (url, database) = await server.CreateDatabaseAsync();
-        await PostgreSql.ExecuteAsync(database, $"create table t (v {type})");
-        (string, string)[] unit = setting == "truncate.enabled" ? [("epoch.time.unit", "milliseconds")] : [];
-        await using var sink = await StartAsync(url, isTolerant: false, [(setting, "true"), .. unit]);
-        await sink.PutAsync("t", CapturedRow(("v", type == "bigint" ? Micros : Schema.Int64, 1000L)));
+        await PostgreSql.ExecuteAsync(database, $"create table t (id int, v {type})");
+        (string, string)[] unit = setting == "delete.enabled" ? [("epoch.time.unit", "milliseconds")] : [];
+        await using var sink = await StartAsync(url, isTolerant: false, [(setting, "true"), ("pk.mode", "record_key"), ("pk.fields", "id"), .. unit]);
+        await sink.PutAsync([sink.Record("t", CapturedRow(("v", type == "bigint" ? Micros : Schema.Int64, 1000L)), Schema.Int32, 1)]);
         Assert.Equal(expected, await PostgreSql.QueryAsync(database, "select v::text from t"));
     }
 }

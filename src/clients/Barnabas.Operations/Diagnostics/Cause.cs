@@ -355,6 +355,12 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
         "Correct that cause. The connector retries automatically."
     );
 
+    public static readonly Cause ReplicaDiffers = Fault(
+        "replica-differs",
+        "{instance} of {connector} reports: {detail}",
+        "Follow those steps. A restart does not resolve the difference."
+    );
+
     public static readonly Cause ConnectorBuffering = Note(
         "connector-buffering",
         "Connector {connector} buffers {records} records, and delivered none in {seconds} s. They wait for {detail}.",

@@ -54,6 +54,8 @@ internal static class ConnectorRules
             blockers.Add(Cause.ConnectorPaused.With(name, ("state", connector.Instance.State)));
         else if (blockers.Count == 0 && !connector.Tasks.Any(task => task.State == "RUNNING"))
             blockers.Add(Cause.ConnectorNotRunning.With(name));
+        foreach (var task in connector.Tasks.Where(task => task.Difference is not null))
+            yield return Cause.ReplicaDiffers.With(name, ("instance", task.Name), ("detail", task.Difference!));
         foreach (var explanation in blockers.Concat(ExplainCounts(snapshot, connector, isBlocked: blockers.Count > 0)))
             yield return explanation;
     }

@@ -9,6 +9,9 @@ namespace Barnabas.Operations.Diagnostics;
 /// <param name="Tasks">The status of its tasks.</param>
 internal sealed record ConnectorState(bool IsSink, WorkState Instance, IReadOnlyList<WorkState> Tasks)
 {
+    // The beginnings of the reports of a sink and of a capture connector, which precede a task's other warnings.
+    private static readonly string[] DifferencePrefixes = ["The replica differs ", "Sinks may "];
+
     /// <summary>The value of <c>consumer.override.group.id</c>, or null.</summary>
     public string? GroupOverride { get; init; }
 
@@ -45,6 +48,10 @@ internal sealed record ConnectorState(bool IsSink, WorkState Instance, IReadOnly
         new(name, Text(work, "state") ?? "UNASSIGNED")
         {
             Error = Text(work, "trace") is { } trace ? Summarize(trace) : null,
+            Difference =
+                Text(work, "trace") is { } report && Array.Exists(DifferencePrefixes, prefix => report.StartsWith(prefix, StringComparison.Ordinal))
+                    ? report.ReplaceLineEndings(" ")
+                    : null,
             WaitsFor = Text(work, "waits_for"),
             Records = Member(work, "records") is JsonObject records
                 ? new(
@@ -82,6 +89,9 @@ internal sealed record WorkState(string Name, string State)
 {
     /// <summary>The summary of its stack trace, or null.</summary>
     public string? Error { get; init; }
+
+    /// <summary>Its report that a replica differs from its source, with the remedy, or null.</summary>
+    public string? Difference { get; init; }
 
     public string? WaitsFor { get; init; }
 

@@ -21,7 +21,13 @@ public sealed class ConnectHeaders : IReadOnlyList<ConnectHeader>
     public ConnectHeader this[int index] => _headers[index];
 
     /// <summary>Returns the last header with the given name, or null.</summary>
-    public ConnectHeader? Last(string key) => _headers.LastOrDefault(header => header.Key == key);
+    public ConnectHeader? Last(string key)
+    {
+        for (var i = _headers.Length - 1; i >= 0; i--)
+            if (_headers[i].Key == key)
+                return _headers[i];
+        return null;
+    }
 
     /// <summary>Returns a copy with the header appended.</summary>
     public ConnectHeaders Add(string key, SchemaAndValue value) => new([.. _headers, new ConnectHeader(key, value.Schema, value.Value)]);

@@ -7,13 +7,8 @@ namespace Barnabas.Connect.Records;
 [Experimental(Experiments.ConnectorHooks)]
 public static class Truncations
 {
-    /// <summary>The sinks' setting that applies truncations.</summary>
-    public const string Key = "truncate.enabled";
-
-    /// <summary>The reason to report when a sink skips a truncation because <see cref="Key"/> is false.</summary>
-    public const string DisabledReason = $"A truncation was not applied, so the destination keeps the removed rows. Delete them, and set {Key}=true.";
-
     private const string Header = "__truncate";
+    private const string ObstacleHeader = "__truncate.obstacle";
 
     /// <summary>The serialized key of a truncation in a compacted topic. A sink reads it as null, and also an empty value with this key.</summary>
     internal static ReadOnlySpan<byte> RecordKey => "__barnabas.truncate"u8;
@@ -30,6 +25,15 @@ public static class Truncations
 
     /// <summary>Whether a record is the marker that replaces a truncate event.</summary>
     public static bool IsMarker(ConnectRecord record) => record is { Key: null, Value: null, Headers.Count: > 0 } && record.Headers.Last(Header) is not null;
+
+    /// <summary>Returns the headers of a truncation that no sink may apply. A record with only these headers is a marker.</summary>
+    /// <param name="headers">The other headers.</param>
+    /// <param name="obstacle">The reason, as a clause for the status of each sink that applies deletes.</param>
+    public static ConnectHeaders WithObstacle(ConnectHeaders headers, string obstacle) =>
+        headers.Add(Header, new(Schema.String, "true")).Add(ObstacleHeader, new(Schema.String, obstacle));
+
+    internal static string? ObstacleOf(ConnectRecord record) =>
+        record.Headers.Last(ObstacleHeader) is { } header ? header.Value as string ?? "its source forbids that" : null;
 
     internal static ConnectRecord ToMarker(ConnectRecord record) =>
         IsMarker(record)

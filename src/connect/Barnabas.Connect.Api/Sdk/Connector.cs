@@ -96,4 +96,9 @@ public abstract class SinkConnector : Connector
     [Experimental(Experiments.ConnectorHooks)]
     public virtual bool ResetOffsets(IReadOnlyDictionary<string, string> configs, IReadOnlyDictionary<TopicPartition, long?> offsets) =>
         AlterOffsets(configs, offsets);
+
+    /// <summary>Returns the targets of a configuration, so that no sink of this class empties another's. Called on an unstarted instance.</summary>
+    /// <exception cref="Configuration.ConfigException">The configuration is invalid.</exception>
+    [Experimental(Experiments.ConnectorHooks)]
+    public virtual SinkTargets? TargetsOf(IReadOnlyDictionary<string, string> configs) => null;
 }

@@ -7,9 +7,6 @@ namespace Barnabas.Connect.Sdk;
 [Experimental(Experiments.ConnectorHooks)]
 public interface ITruncationRouter
 {
-    /// <summary>Makes <c>ExtractNewRecordState</c> pass truncations to Kafka. Call it when the task starts.</summary>
-    void Enable();
-
     /// <summary>Applies the connector's transforms to a truncate event without sending it.</summary>
     /// <param name="truncation">The event.</param>
     /// <param name="topics">The topics of all tables before the transforms.</param>
@@ -22,13 +19,18 @@ public interface ITruncationRouter
 
 /// <summary>The result of applying a source's transforms to a truncate event.</summary>
 /// <param name="Topic">The topic to which the table's rows go.</param>
-/// <param name="Peers">The original topics of the other tables that have this destination.</param>
 [Experimental(Experiments.ConnectorHooks)]
-public sealed record TruncationRoute(string Topic, IReadOnlyList<string> Peers)
+public sealed record TruncationRoute(string Topic)
 {
     /// <summary>A clause that explains why sinks cannot apply the event, or null.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>Whether writing the event could delete the rows of other tables, or fail the task.</summary>
-    public bool IsHarmful { get; init; }
+    /// <summary>Whether sinks can recognize the event, and so report that they did not apply it.</summary>
+    public bool IsRecognizable { get; init; } = true;
+
+    /// <summary>Whether a transform fails on the event, which would fail the task.</summary>
+    public bool Fails { get; init; }
+
+    /// <summary>Whether the table's rows become messages, which a copy of the table would send again.</summary>
+    public bool IsOutbox { get; init; }
 }

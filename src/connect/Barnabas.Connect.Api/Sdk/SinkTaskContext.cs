@@ -307,25 +307,6 @@ public sealed class SinkTaskContext
     }
 }
 
-/// <summary>The worker's services for a sink that applies truncations.</summary>
-[Experimental(Experiments.ConnectorHooks)]
-public interface ITruncationGuard
-{
-    /// <summary>Makes <c>ExtractNewRecordState</c> pass truncations to the sink. Call it when the task starts.</summary>
-    void Enable();
-
-    /// <summary>Returns whether a truncation can be applied without deleting newer rows. If not, the record is counted as skipped.</summary>
-    /// <param name="record">The truncation.</param>
-    /// <param name="hasSameDestination">Whether a copy of the record from another topic has the same destination.</param>
-    /// <param name="cancellationToken">Cancels the wait for Kafka.</param>
-    /// <exception cref="RetriableException">Kafka is unavailable.</exception>
-    Task<bool> MayApplyAsync(SinkRecord record, Func<SinkRecord, bool> hasSameDestination, CancellationToken cancellationToken);
-
-    /// <summary>Returns a clause that explains why older records of a record's destination can follow it, or null if they are ordered.</summary>
-    /// <exception cref="RetriableException">Kafka is unavailable.</exception>
-    Task<string?> FindOrderObstacleAsync(SinkRecord record, Func<SinkRecord, bool> hasSameDestination, CancellationToken cancellationToken);
-}
-
 /// <summary>Receives a sink's reports about its records. A record that already has an outcome is not counted again. Thread-safe.</summary>
 internal interface ISinkLedger
 {

@@ -80,7 +80,8 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
             _declared = new DeclaredConnectors(dedicated.Connectors, _loop, configs, _writer, _requests, time, logger);
         _rebalances = new RebalanceListener(_loop, _duties, configs, status, time, logger, _stopping.Token);
         var connectors = new ConnectorRunner(_loop, worker, secrets, _leader, time, logger);
-        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, counts, new CapturingConnectors(plugins, configs, secrets), time, logger);
+        var (captures, peers) = (new CapturingConnectors(plugins, configs, secrets), new ConnectorPeers(plugins, configs, status, secrets, time));
+        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, counts, captures, peers, time, logger);
         _executor = new ActionExecutor(connectors, tasks, status, group, options.WorkerId, logger);
     }
 

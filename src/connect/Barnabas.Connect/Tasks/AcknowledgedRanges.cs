@@ -26,7 +26,7 @@ internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges)
         if (!committed.Metadata.StartsWith(prefix, StringComparison.Ordinal))
             return None;
         var (parsed, position) = (new List<(long Start, long End)>(), committed.Offset);
-        foreach (var range in committed.Metadata[prefix.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var range in ReplicaNotes.Strip(committed.Metadata)[prefix.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             if (range.Split('+') is not [var first, var second] || !TryParse(first, out var gap) || !TryParse(second, out var length))
                 return None;

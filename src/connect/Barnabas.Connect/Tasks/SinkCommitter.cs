@@ -15,6 +15,7 @@ namespace Barnabas.Connect.Tasks;
 /// <param name="task">The task's id.</param>
 /// <param name="setup">The task's consumer and timeouts.</param>
 /// <param name="offsets">The offsets to commit.</param>
+/// <param name="truncations">Adds its notes to the offsets.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The task's logger.</param>
 /// <param name="abandoned">Cancelled when the task is abandoned.</param>
@@ -22,6 +23,7 @@ internal sealed class SinkCommitter(
     ConnectorTaskId task,
     SinkTaskSetup setup,
     SinkOffsets offsets,
+    TruncationGuard truncations,
     TimeProvider time,
     ILogger logger,
     CancellationToken abandoned
@@ -104,7 +106,7 @@ internal sealed class SinkCommitter(
         {
             // The offsets of a deleted topic would skip records of a new topic with the same name. They remain due, in case the broker's metadata lags.
             var topicIds = uncommitted.Keys.ToDictionary(partition => partition, offsets.TopicIdOf);
-            foreach (var partition in await setup.Consumer.CommitToTopicsAsync(uncommitted, topicIds, timeout, token))
+            foreach (var partition in await setup.Consumer.CommitToTopicsAsync(await truncations.AddNotesAsync(uncommitted, token), topicIds, timeout, token))
                 uncommitted.Remove(partition);
             return null;
         }

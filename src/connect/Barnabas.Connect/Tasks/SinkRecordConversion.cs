@@ -19,8 +19,6 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
     private readonly bool _passesHeaders = !IsBuiltIn(setup.Pipeline.KeyConverter) || !IsBuiltIn(setup.Pipeline.ValueConverter);
     private Progress _progress;
 
-    public TruncationGuard Truncations => truncations;
-
     public RecordStep Step { get; } = new(ErrorStage.KeyConverter, "");
 
     public string? Advice => _pipeline.AdviceFor(Step.Stage);
@@ -33,12 +31,9 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
     {
         _progress = new Progress { Consumed = result };
         var record = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
-        var original = _progress.Original;
         _progress = default;
         if (setup.Tolerance.Failure is { } failure)
             await failures.SkipAsync(ConsumedRecord.Of(result), failure, cancellationToken);
-        else if (record is null && Records.Truncations.Matches(original!))
-            truncations.SkipDropped(original!);
         else if (record is null)
             ledger.Filter(result.TopicPartition, result.Offset);
         return record;
@@ -53,13 +48,17 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
             var topic = _progress.Consumed.Topic;
             var headers = _passesHeaders ? RawHeaders(_progress.Consumed) : ConnectHeaders.Empty;
             var (key, value) = (_progress.Consumed.Key, _progress.Consumed.Value);
-            if (Records.Truncations.RecordKey.SequenceEqual(key))
+            if (Truncations.RecordKey.SequenceEqual(key))
                 (key, value) = (null, value is [] ? null : value);
             Step.Begin(ErrorStage.KeyConverter, _keyConverterName);
             _progress.Key ??= await _pipeline.KeyConverter.ToConnectDataAsync(topic, headers, key, cancellationToken);
             Step.Begin(ErrorStage.ValueConverter, _valueConverterName);
             _progress.Value ??= await _pipeline.ValueConverter.ToConnectDataAsync(topic, headers, value, cancellationToken);
-            _progress.Record = _progress.Original = CreateRecord(_progress.Consumed, _progress.Key.Value, _progress.Value.Value);
+            var record = CreateRecord(_progress.Consumed, _progress.Key.Value, _progress.Value.Value);
+            truncations.Observe(record);
+            if (Truncations.Matches(record))
+                return truncations.Transform(record);
+            _progress.Record = record;
         }
 
         _pipeline.Transforms.Resume(ref _progress.Record, ref _progress.NextTransform, Step);
@@ -111,7 +110,6 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
         public ConsumeResult<byte[]?, byte[]?> Consumed;
         public SchemaAndValue? Key;
         public SchemaAndValue? Value;
-        public SinkRecord? Original;
         public ConnectRecord? Record;
         public int NextTransform;
     }

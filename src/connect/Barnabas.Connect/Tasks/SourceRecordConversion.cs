@@ -5,7 +5,6 @@ using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
-using Barnabas.Connect.Transforms.Debezium;
 using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Tasks;
@@ -64,12 +63,7 @@ internal sealed class SourceRecordConversion(
         else if (result is null)
         {
             Journal?.OnDropped(record.SourceOffset, null);
-            var isTruncation = Truncations.Matches(record) && _pipeline.Transforms.Instances.Any(transform => transform is ExtractNewRecordState);
-            if (isTruncation)
-                records.Explain(
-                    $"A transform dropped a truncation of {record.Topic}, so sinks keep the removed rows. Set keep.truncations=true on ExtractNewRecordState."
-                );
-            records.Settle(isTruncation ? RecordOutcome.Skipped : RecordOutcome.Filtered);
+            records.Settle(RecordOutcome.Filtered);
         }
 
         if (result is not { } converted)

@@ -34,7 +34,7 @@ internal static partial class SourceTaskLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Task {Task} failed to read cleanup.policy of the topic {Topic}: {Reason}. Writing a truncate event {Choice} the key that compaction needs."
+        Message = "Task {Task} failed to read cleanup.policy of the topic {Topic}: {Reason}. Writing a truncate event with the key that compaction needs."
     )]
-    public static partial void CleanupPolicyUnknown(ILogger logger, ConnectorTaskId task, string topic, string reason, string choice);
+    public static partial void CleanupPolicyUnknown(ILogger logger, ConnectorTaskId task, string topic, string reason);
 }

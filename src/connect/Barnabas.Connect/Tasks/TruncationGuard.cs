@@ -1,73 +1,134 @@
+using Barnabas.Client.Admin;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
-using Barnabas.Connect.Transforms.Debezium;
+using Barnabas.Connect.Transforms;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// Decides whether a sink may apply a truncation, and reports those that are not applied. Records are ordered only within a partition, so emptying a
-/// destination that another partition also writes to could delete newer rows. Belongs to one task's loop.
+/// Decides which truncations a sink receives and applies, and reports the others. A truncation is applied only if one source table feeds the destination
+/// through one partition, because it would otherwise delete newer rows, or those of other tables. Belongs to one task's loop, except for
+/// <see cref="AddNotesAsync"/>.
 /// </summary>
-internal sealed class TruncationGuard(ConnectorTaskId task, SinkTaskSetup setup, SinkLedger ledger, ILogger logger) : ITruncationGuard
+internal sealed class TruncationGuard(ConnectorTaskId task, SinkTaskSetup setup, SinkLedger ledger, Action<string?> show, ILogger logger) : ITruncationGuard
 {
-    private const string Consequence =
-        "The destination keeps the removed rows. When this sink has caught up, empty the destination, and then copy all its source tables again with an "
-        + "incremental snapshot or by resetting the source connector's offsets.";
+    private readonly TransformationChain _transforms = setup.Pipeline.Transforms;
+    private readonly ReplicaNotes _notes = new(setup.GroupId ?? $"connect-{task.Connector}", show);
+    private readonly Dictionary<string, bool> _isReplicated = [];
+    private Func<string, TruncationHandling>? _handlingOf;
+    private (TopicPartition Partition, bool IsReplicated, ChangeOrigin? Origin) _last;
 
-    private bool _isEnabled;
+    /// <summary>Set before the task starts; null if the task has no herder.</summary>
+    public IConnectorPeers? Peers { get; set; }
 
-    public void Enable()
+    public void Configure(Func<string, TruncationHandling> handlingOf) => _handlingOf = handlingOf;
+
+    /// <summary>Reads the notes of assigned partitions. If that fails, the next commit or truncation tries again.</summary>
+    public async Task OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
     {
-        _isEnabled = true;
-        foreach (var unwrap in setup.Pipeline.Transforms.Instances.OfType<ExtractNewRecordState>())
-            unwrap.KeepsTruncations = true;
+        _notes.Open([.. partitions.Where(partition => IsReplicated(partition.Topic))]);
+        try
+        {
+            await ReadNotesAsync(cancellationToken);
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
+        {
+            if (error is KafkaException)
+                SinkLogMessages.NotesNotRead(logger, task, error.Message.TrimEnd('.'));
+        }
+    }
+
+    public void Close(IReadOnlyCollection<TopicPartition> partitions)
+    {
+        _notes.Close(partitions);
+        _isReplicated.Clear();
+        _last = default;
+    }
+
+    /// <summary>Returns the offsets with their notes. Thread-safe.</summary>
+    /// <exception cref="KafkaException">The committed notes, which the commit would overwrite, cannot be read.</exception>
+    public async Task<Dictionary<TopicPartition, OffsetAndMetadata>> AddNotesAsync(
+        Dictionary<TopicPartition, OffsetAndMetadata> offsets,
+        CancellationToken cancellationToken
+    )
+    {
+        await ReadNotesAsync(cancellationToken);
+        return offsets.ToDictionary(offset => offset.Key, offset => _notes.AddTo(offset.Key, offset.Value));
+    }
+
+    /// <summary>Records the origin of a record, before the transforms.</summary>
+    public void Observe(SinkRecord record)
+    {
+        if (_handlingOf is null)
+            return;
+        if (PartitionOf(record) is var partition && partition != _last.Partition)
+            _last = (partition, IsReplicated(partition.Topic), null);
+        if (!_last.IsReplicated || (record.Value is null && record.Key is not null))
+            return;
+        if (ChangeOrigin.Of(record) is var origin && origin != _last.Origin)
+            _notes.Observe(partition, (_last.Origin = origin).Value.ToString());
+    }
+
+    /// <summary>Returns a truncation after the transforms, or null if the sink does not receive it. It never fails the task.</summary>
+    public SinkRecord? Transform(SinkRecord truncation)
+    {
+        if (_transforms.Route(truncation.Topic) is not { } topic)
+            return null;
+        var (result, error) = _transforms.TryApply(truncation);
+        var handling = _handlingOf?.Invoke(topic) ?? TruncationHandling.Store;
+        if (handling == TruncationHandling.Store && result is { Value: not null })
+            return (SinkRecord)result;
+        if (handling != TruncationHandling.Apply)
+        {
+            ledger.Skip(truncation, $"A truncation in {truncation.Topic} was not applied, because the sink does not apply deletes.");
+            return null;
+        }
+
+        var obstacle =
+            Truncations.ObstacleOf(truncation) is { } own ? own
+            : error is not null ? $"a transform fails on it ({error.GetType().Name})"
+            : result is null ? "a transform dropped it"
+            : !Truncations.Matches(result) ? "a transform made it unrecognizable"
+            : result.Topic != topic ? "a transform can route the table's rows to several destinations"
+            : null;
+        if (obstacle is null)
+            return (SinkRecord)result!;
+        Refuse(truncation, obstacle);
+        return null;
     }
 
     public async Task<bool> MayApplyAsync(SinkRecord record, Func<SinkRecord, bool> hasSameDestination, CancellationToken cancellationToken)
     {
-        if (await FindConflictAsync(record, hasSameDestination, cancellationToken) is not { } conflict)
-            return true;
-        Skip(record, $"A truncation of {record.OriginalTopic} was not applied, because {conflict}. {Consequence}");
-        return false;
+        var obstacle = await FindOrderObstacleAsync(record, hasSameDestination, cancellationToken) ?? Truncations.ObstacleOf(record);
+        if (obstacle is null && Peers is not null)
+            obstacle = await Peers.FindOtherWriterAsync(task.Connector, record.OriginalTopic, record.Topic, cancellationToken);
+        if (obstacle is null && _notes.FindMixedOrigins(PartitionOf(record)) is { } origins)
+            obstacle = $"the topic has records of {origins}";
+        if (obstacle is null)
+            _notes.SetDifference(PartitionOf(record), null);
+        else
+            Refuse(record, obstacle);
+        return obstacle is null;
+    }
+
+    public void Refuse(SinkRecord record, string obstacle)
+    {
+        var reason = $"A truncation in {record.OriginalTopic} was not applied, because {obstacle}.";
+        SinkLogMessages.TruncationSkipped(logger, task, record.Offset, reason);
+        ledger.Skip(record, reason);
+        _notes.SetDifference(PartitionOf(record), obstacle);
     }
 
     public async Task<string?> FindOrderObstacleAsync(SinkRecord record, Func<SinkRecord, bool> hasSameDestination, CancellationToken cancellationToken)
     {
         try
         {
-            return await FindConflictAsync(record, hasSameDestination, cancellationToken);
-        }
-        catch (ConnectException error) when (error is not RetriableException)
-        {
-            // A transform can reject the marker with which the other topics are routed.
-            return "another topic may have the same destination";
-        }
-    }
-
-    /// <summary>Reports a truncation that a transform has dropped.</summary>
-    public void SkipDropped(SinkRecord record) =>
-        Skip(
-            record,
-            _isEnabled
-                ? $"A truncation of {record.OriginalTopic} was not applied, because a transform dropped it. {Consequence}"
-                : $"A truncation of {record.OriginalTopic} was not applied. {Consequence} The JDBC, MongoDB and Elasticsearch sinks apply truncations with {Truncations.Key}=true."
-        );
-
-    private void Skip(SinkRecord record, string reason)
-    {
-        SinkLogMessages.TruncationSkipped(logger, task, record.Offset, reason);
-        ledger.Skip(record, reason);
-    }
-
-    private async Task<string?> FindConflictAsync(SinkRecord record, Func<SinkRecord, bool> hasSameDestination, CancellationToken cancellationToken)
-    {
-        try
-        {
             // The cached metadata may lack a new partition.
             await setup.Consumer.Cluster.Metadata.RefreshAsync(cancellationToken);
+            await ReadNotesAsync(cancellationToken);
             if ((await setup.Consumer.PartitionsForAsync(record.OriginalTopic, cancellationToken: cancellationToken)).Count > 1)
                 return "the topic has several partitions, whose records are not ordered";
         }
@@ -76,14 +137,46 @@ internal sealed class TruncationGuard(ConnectorTaskId task, SinkTaskSetup setup,
             throw new RetriableException($"Failed to read the partitions of {record.OriginalTopic}: {error.Message}", error);
         }
 
-        // The subscription includes the topics of the other tasks. Transforms can rename them.
+        // The subscription includes the topics of the other tasks, but it can lag behind a pattern.
+        var matched = setup.TopicPattern is { } pattern ? Peers?.TopicsOf(task.Connector).Where(topic => pattern.IsMatch(topic)) : null;
         var marker = (SinkRecord)Truncations.ToMarker(record);
-        foreach (var topic in setup.Consumer.Subscription.Where(topic => topic != record.OriginalTopic))
+        foreach (var topic in setup.Consumer.Subscription.Union(matched ?? []).Where(topic => topic != record.OriginalTopic))
         {
-            var routed = setup.Pipeline.Transforms.Apply(marker with { Topic = topic, OriginalTopic = topic });
-            if (hasSameDestination(record with { Topic = routed?.Topic ?? topic, OriginalTopic = topic }))
+            var routed = _transforms.TryApply(marker with { Topic = topic, OriginalTopic = topic }).Result?.Topic ?? _transforms.Route(topic);
+            if (routed is not null && hasSameDestination(record with { Topic = routed, OriginalTopic = topic }))
                 return $"the topic {topic} has the same destination";
         }
         return null;
     }
+
+    private static TopicPartition PartitionOf(SinkRecord record) => new(record.OriginalTopic, record.OriginalPartition);
+
+    private bool IsReplicated(string topic) =>
+        _isReplicated.TryGetValue(topic, out var known)
+            ? known
+            : _isReplicated[topic] = _handlingOf is not null && _transforms.Route(topic) is { } routed && _handlingOf(routed) == TruncationHandling.Apply;
+
+    private async Task ReadNotesAsync(CancellationToken cancellationToken)
+    {
+        if (_notes.Unread is not [_, ..] partitions)
+            return;
+        var committed = await setup.Consumer.CommittedAsync(partitions, cancellationToken: cancellationToken);
+        foreach (var partition in partitions)
+            _notes.Restore(partition, committed.GetValueOrDefault(partition));
+    }
+}
+
+/// <summary>The other connectors of a sink's Connect cluster. Thread-safe.</summary>
+internal interface IConnectorPeers
+{
+    /// <summary>Returns the topics that a connector has used.</summary>
+    IReadOnlyCollection<string> TopicsOf(string connector);
+
+    /// <summary>Returns a clause that names another connector that feeds a sink's destination, or null if there is none.</summary>
+    /// <param name="sink">The sink connector.</param>
+    /// <param name="topic">The topic that the sink reads.</param>
+    /// <param name="routed">That topic after the sink's transforms.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    /// <exception cref="RetriableException">The sink's destination is unavailable.</exception>
+    Task<string?> FindOtherWriterAsync(string sink, string topic, string routed, CancellationToken cancellationToken);
 }

@@ -17,41 +17,37 @@ internal sealed class TruncationRouter(ConnectorTaskId task, SourceTaskSetup set
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(20);
 
     private readonly TransformationChain _transforms = setup.Pipeline.Transforms;
-    private volatile bool _isEnabled;
 
     /// <summary>Held while the transforms run, because a source can call <see cref="Route"/> outside the task's loop.</summary>
     public Lock TransformGate { get; } = new();
 
-    public void Enable()
-    {
-        _isEnabled = true;
-        foreach (var unwrap in _transforms.Instances.OfType<ExtractNewRecordState>())
-            unwrap.KeepsTruncations = true;
-    }
-
     public TruncationRoute Route(SourceRecord truncation, IEnumerable<string> topics)
     {
         if (_transforms.IsEmpty)
-            return new(truncation.Topic, []);
+            return new(truncation.Topic);
         lock (TransformGate)
         {
-            var (result, error) = TryApply(truncation);
+            var (result, error) = _transforms.TryApply(truncation);
             var topic = DestinationOf(truncation.Topic, result);
-            List<string> peers =
-            [
-                .. topics.Where(other => other != truncation.Topic && DestinationOf(other, TryApply(truncation with { Topic = other }).Result) == topic),
-            ];
+            var isRecognizable = result is not null && Truncations.Matches(result);
 
             // That router exists to merge tables, which can also belong to other connectors.
-            var isShared = peers.Count > 0 || _transforms.Instances.OfType<LogicalTableRouter>().Any(router => router.Routes(truncation.Topic));
-            return new(topic, peers)
+            var isShared =
+                _transforms.Instances.OfType<LogicalTableRouter>().Any(router => router.Routes(truncation.Topic))
+                || topics.Any(other =>
+                    other != truncation.Topic && DestinationOf(other, _transforms.TryApply(truncation with { Topic = other }).Result) == topic
+                );
+            return new(topic)
             {
-                IsHarmful = error is not null || (isShared && result is not null),
+                IsRecognizable = isRecognizable,
+                Fails = error is not null,
+                IsOutbox = result is null && _transforms.Instances.Any(transform => transform is EventRouter),
                 Obstacle =
                     error is not null ? $"a transform fails on a truncate event ({error.GetType().Name})"
-                    : isShared && topic.Length > 0 ? $"a transform merges tables into the topic {topic}"
                     : result is null ? "a transform drops truncate events"
-                    : !Truncations.Matches(result) ? "a transform makes truncate events unrecognizable"
+                    : !isRecognizable ? "a transform makes truncate events unrecognizable"
+                    : isShared ? $"a transform of the source merges tables into the topic {topic}"
+                    : topic != _transforms.Route(truncation.Topic) ? "a transform of the source can route the table's rows to several topics"
                     : null,
             };
         }
@@ -91,18 +87,6 @@ internal sealed class TruncationRouter(ConnectorTaskId task, SourceTaskSetup set
     private string DestinationOf(string topic, ConnectRecord? result) =>
         result?.Topic ?? (_transforms.Instances.OfType<ExtractNewRecordState>().Any(unwrap => unwrap.RoutesByField) ? null : _transforms.Route(topic)) ?? "";
 
-    private (ConnectRecord? Result, Exception? Error) TryApply(SourceRecord truncation)
-    {
-        try
-        {
-            return (_transforms.Apply(truncation), null);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            return (null, error);
-        }
-    }
-
     private async Task<bool> IsCompactedAsync(string topic, CancellationToken cancellationToken)
     {
         try
@@ -118,9 +102,9 @@ internal sealed class TruncationRouter(ConnectorTaskId task, SourceTaskSetup set
         }
         catch (Exception error) when (error is KafkaException or TimeoutException)
         {
-            // A repair must not stop the task. Otherwise, the event keeps the format that third-party consumers expect.
-            SourceTaskLogMessages.CleanupPolicyUnknown(logger, task, topic, error.Message.TrimEnd('.'), _isEnabled ? "with" : "without");
-            return _isEnabled;
+            // A compacted topic would reject the event without a key, which fails the task.
+            SourceTaskLogMessages.CleanupPolicyUnknown(logger, task, topic, error.Message.TrimEnd('.'));
+            return true;
         }
     }
 }

@@ -75,14 +75,17 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _retry = new PutRetry(time);
         _mayBuffer = task.MayBuffer;
         _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped, _ledger);
-        _committer = new SinkCommitter(id, setup, _offsets, time, logger, _abandoned.Token);
+        Truncations = new TruncationGuard(id, setup, _ledger, Waits.ReportDifference, logger);
+        _committer = new SinkCommitter(id, setup, _offsets, Truncations, time, logger, _abandoned.Token);
         _pollSize = new PollSize(setup.MaxPollInterval);
         _problems = new SinkProblems(setup, Waits, time);
-        _conversion = new SinkRecordConversion(setup, _failures, _ledger, new(id, setup, _ledger, logger)) { WaitsFor = Waits.Retrying };
+        _conversion = new SinkRecordConversion(setup, _failures, _ledger, Truncations) { WaitsFor = Waits.Retrying };
     }
 
     /// <summary>Set before the task starts. See <see cref="SinkTaskContext.CapturingConnectors"/>.</summary>
     internal Func<IReadOnlyList<CapturingConnector>> CapturingConnectors { get; set; } = () => [];
+
+    internal TruncationGuard Truncations { get; }
 
     /// <inheritdoc/>
     protected override ConnectTask Inner => _task;
@@ -195,7 +198,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             Errants = _setup.Errors.IsTolerant ? _failures : null,
             Reporter = _failures,
             Ledger = _ledger,
-            Truncations = _conversion.Truncations,
+            Truncations = Truncations,
             Warns = Waits.Warn,
             HasDeadLetterTopic = _setup.DeadLetters is not null,
             PutTimeSlice = TimeSpan.FromTicks(Math.Min(PutTimeSlice.Ticks, _setup.MaxPollInterval.Ticks / 4)),
@@ -436,6 +439,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             if (await _partitions.PinTopicIdsAsync(partitions, Stopping) is { } error)
                 SinkLogMessages.MetadataNotRefreshed(Logger, Id, error.Message);
         using (Watch("Kafka to return the offsets of group {0}", _setup.Consumer.Options.GroupId))
+            await Truncations.OpenAsync(partitions, Stopping);
+        using (Watch("Kafka to return the offsets of group {0}", _setup.Consumer.Options.GroupId))
             if (!_mayBuffer && await _partitions.RestoreAcknowledgedAsync(partitions, Stopping) is { } error and not OperationCanceledException)
                 SinkLogMessages.AcknowledgementsNotRead(Logger, Id, error.Message.TrimEnd('.'));
         if (IsAbandoned)
@@ -486,6 +491,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         finally
         {
             _partitions.Remove(partitions);
+            Truncations.Close(partitions);
         }
     }
 

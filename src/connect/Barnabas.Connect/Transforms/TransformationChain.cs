@@ -46,6 +46,19 @@ public sealed class TransformationChain
         return current;
     }
 
+    /// <summary>Applies all transforms to a record that they may not expect, and returns the result or the exception.</summary>
+    internal (ConnectRecord? Result, Exception? Error) TryApply(ConnectRecord record)
+    {
+        try
+        {
+            return (Apply(record), null);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return (null, error);
+        }
+    }
+
     /// <summary>Applies the transforms starting at index <paramref name="next"/>. After an exception, the same arguments retry the failed one.</summary>
     internal void Resume(ref ConnectRecord? record, ref int next, RecordStep? progress)
     {

@@ -38,8 +38,6 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
         status.Publish(context.Metrics);
         if (kind.Notice is { } notice && config.Snapshot.Streams)
             CdcLogMessages.Warning(context.Logger, notice);
-        if (config.Choice(StaleTables.ModeKey) == "snapshot")
-            context.Truncations?.Enable();
         var output = new CaptureOutput(config, context.Offsets, _batches.Writer, context.Time, context.TaskNumber)
         {
             MaxBatchRecords = Math.Min(config.Values.GetInt("max.batch.size"), context.IsExactlyOnce ? int.MaxValue : SmallBatchRecords),

@@ -1,8 +1,11 @@
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Elasticsearch.Bulk;
 using Barnabas.Connect.Elasticsearch.Settings;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Connect.Elasticsearch;
 
@@ -17,6 +20,12 @@ internal sealed class SearchSinkConnector(Vendor vendor) : SinkConnector
 
     /// <summary>Returns true: after a reset, the records overwrite their documents despite their lower versions.</summary>
     public override bool AlterOffsets(IReadOnlyDictionary<string, string> configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => true;
+
+    public override SinkTargets TargetsOf(IReadOnlyDictionary<string, string> configs)
+    {
+        var config = new SinkConfig(vendor, configs);
+        return new(topic => NameOf(config, topic), (_, cancellationToken) => IdentifyAsync(config, cancellationToken));
+    }
 
     public override ConnectTask NewTask() => new SearchSinkTask(vendor);
 
@@ -43,5 +52,54 @@ internal sealed class SearchSinkConnector(Vendor vendor) : SinkConnector
         }
 
         return errors;
+    }
+
+    // The sink fails on a topic without a valid index, and writes none of its records.
+    private static string NameOf(SinkConfig config, string topic)
+    {
+        try
+        {
+            return config.Indexes.Of(topic);
+        }
+        catch (ConnectException)
+        {
+            return "";
+        }
+    }
+
+    private static async Task<string?> IdentifyAsync(SinkConfig config, CancellationToken cancellationToken)
+    {
+        var context = new SinkTaskContext
+        {
+            ConnectorName = "",
+            TaskNumber = 0,
+            Errants = null,
+            Time = TimeProvider.System,
+            Logger = NullLogger.Instance,
+        };
+        using var client = new SearchClient(config, context);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await client.SendAsync(
+                    HttpMethod.Get,
+                    "",
+                    default,
+                    root => root.TryGetProperty("cluster_uuid", out var id) ? id.GetString() : null,
+                    cancellationToken
+                );
+            }
+            catch (DestinationException error) when (error.Result.Status is 403 or 404)
+            {
+                return null;
+            }
+            catch (DestinationException error)
+            {
+                // The client tries another URL after a failure.
+                if (attempt == config.Urls.Count)
+                    throw new RetriableException(error.Message, error);
+            }
+        }
     }
 }

@@ -37,8 +37,7 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
         _client = new SearchClient(_config, context);
         _outcomes = new RecordOutcomes(_config, context);
         _writer = new BulkWriter(_config, _client, _outcomes, context);
-        if (_config.Truncates)
-            context.Truncations?.Enable();
+        context.Truncations?.Configure(HandlingOf);
         return Task.CompletedTask;
     }
 
@@ -88,18 +87,28 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
     private List<Change> Convert(IReadOnlyList<SinkRecord> records, ref int next)
     {
         List<Change> changes = [];
-        while (next < records.Count && !(_config.Truncates && IsTruncation(records[next])) && TryConvert(records[next], changes))
+        while (next < records.Count && !IsTruncation(records[next]) && TryConvert(records[next], changes))
             next++;
         _converter!.Trim(_context.Memory.BufferBytes);
         return changes;
     }
 
     // With key.ignore, a truncate event is a document like any other event.
-    private bool IsTruncation(SinkRecord record) => Truncations.Matches(record) && _converter!.UsesKeyOf(record);
+    private TruncationHandling HandlingOf(string topic) =>
+        _config.IdSourceOf(topic) != IdSource.Key ? TruncationHandling.Store
+        : _config.OnNull == Behavior.Delete ? TruncationHandling.Apply
+        : TruncationHandling.Skip;
+
+    private bool IsTruncation(SinkRecord record) => Truncations.Matches(record) && HandlingOf(record.Topic) == TruncationHandling.Apply;
 
     // Returns false if documents remain. The worker polls between pages, so that a large index does not exceed max.poll.interval.ms.
     private async Task<bool> TruncateAsync(SinkRecord record, CancellationToken cancellationToken)
     {
+        if (_config.TruncationObstacle is { } obstacle)
+        {
+            _context.Truncations?.Refuse(record, obstacle);
+            return _outcomes.Acknowledge(record);
+        }
         var index = _config.Indexes.Of(record.Topic);
         var mayApply = await _context.MayTruncateAsync(record, other => _config.Indexes.Of(other.Topic) == index, cancellationToken);
         return (!mayApply || await IndexTruncation.DeletePageAsync(_client!, _context, index, cancellationToken)) && _outcomes.Acknowledge(record);
@@ -108,8 +117,6 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
     private bool TryConvert(SinkRecord original, List<Change> changes)
     {
         var record = _converter!.Unwrap(original);
-        if (IsTruncation(record) || Truncations.IsMarker(record))
-            return _outcomes.Skip(record, Truncations.DisabledReason, warns: true);
         if (record.Value is null && _config.OnNull == Behavior.Fail)
             return _outcomes.Reject(record, $"is a tombstone or a delete event, and {SinkKeys.NullValues} is fail. Set it to delete or ignore.");
         if (record.Value is null && _config.OnNull == Behavior.Ignore)

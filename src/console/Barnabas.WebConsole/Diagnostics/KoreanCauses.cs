@@ -250,6 +250,7 @@ internal static class KoreanCauses
                     + "확인하세요."
             ),
             ["connector-waiting"] = ("{connector} 커넥터가 대기 중입니다({instance}): {detail}", "그 원인을 해결하세요. 커넥터는 자동으로 재시도합니다."),
+            ["replica-differs"] = ("{connector}의 {instance} 보고: {detail}", "안내된 단계를 따르세요. 재시작해도 차이는 해소되지 않습니다."),
             ["connector-buffering"] = (
                 "{connector} 커넥터가 레코드 {records}건을 버퍼에 두고 있으며 {seconds}초 동안 하나도 전달하지 않았습니다. 대기 조건: {detail}.",
                 "레코드는 유실되지 않으며, 조건이 충족되면 전달됩니다."

@@ -106,6 +106,17 @@ public sealed class DiagnoserTests
         Assert.Null(Expect("connector-skipping", snapshot with { Groups = [new("billing", [new("Dead", [])])] })[0].Step);
     }
 
+    [Theory]
+    [InlineData("The replica differs from its source.")]
+    [InlineData("Sinks may have rows that these tables no longer have.")]
+    public void A_running_task_that_reports_a_difference_is_a_fault_with_its_whole_remedy(string report)
+    {
+        var status = System.Text.Json.Nodes.JsonNode.Parse($$"""{"tasks":[{"id":0,"state":"RUNNING","trace":"{{report}}\nThen copy it."}]}""")!;
+        var snapshot = Snapshot(Group([Member], 14), Log(0, 14)) with { Kind = SubjectKind.Connector, Connector = ConnectorState.Parse(status, null) };
+        Assert.Contains(Diagnoser.Diagnose(snapshot).Findings, one => one.Cause == Cause.ReplicaDiffers);
+        Assert.Equal($"{report} Then copy it.", snapshot.Connector.Tasks[0].Difference);
+    }
+
     [Fact]
     public void A_subscribed_topic_that_no_member_is_assigned_is_a_fault()
     {

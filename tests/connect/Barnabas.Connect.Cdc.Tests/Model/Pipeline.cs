@@ -1,19 +1,15 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace Barnabas.Connect.Cdc.Tests.Model;
 
-/// <summary>One seed: an application, the guide's source and sink, and an operator who follows only the advice in their statuses.</summary>
+/// <summary>One seed: an application, the guide's source and sink with their defaults, and an operator who follows only the advice in their statuses.</summary>
 internal sealed partial class Pipeline
 {
-    private const string ModeKey = "stale.table.handling.mode";
-    private const string CopyRemedy = $"{ModeKey}=snapshot";
-    private const string DiscardSignal = "discard-report";
+    private const string RebuildKey = "rebuild.tables";
     private const string KeyRemedy = "key has changed";
-    private const string EmptyRemedy = "empty its table, and then restart this task";
-    private const string KeylessRemedy = "snapshot.mode=always";
-    private const string SignalTable = "create table signals (id varchar(42) primary key, type varchar(32) not null, data varchar(2048))";
     private const int StepsPerRound = 16;
 
     // So many rows reach all partitions.
@@ -30,10 +26,9 @@ internal sealed partial class Pipeline
     private readonly List<string> _history = [];
     private readonly Dictionary<string, string> _sourceConfig;
     private readonly Dictionary<string, string> _sinkConfig;
-    private readonly bool _copiesAutomatically;
     private int _lastId = Application.MaxId;
-    private int _signals;
-    private bool _hasEmptiedSink;
+    private int _requests;
+    private int _actions;
 
     /// <summary>Creates a pipeline between two databases of one server. Odd seeds use Avro, and even seeds JSON.</summary>
     public Pipeline(int seed, Platform platform, TestDatabase source, TestDatabase sink)
@@ -59,17 +54,10 @@ internal sealed partial class Pipeline
         };
         if (_layout.Partitions > 1)
             (_sourceConfig["topic.creation.default.partitions"], _sourceConfig["topic.creation.default.replication.factor"]) = ($"{_layout.Partitions}", "1");
-        if (_layout.Partitions > 1)
-            _sourceConfig["signal.data.collection"] = $"{source.Namespace}.signals";
         if (UsesAvro)
             _sinkConfig["consumer.override.group.id"] = $"{source.Name}-group";
         if (!_layout.HasKey)
             (_sinkConfig["insert.mode"], _sinkConfig["pk.mode"], _sinkConfig["delete.enabled"]) = ("insert", "none", "false");
-        if (_random.Next(3) == 0)
-            (_sourceConfig["skipped.operations"], _sinkConfig["truncate.enabled"]) = ("none", "true");
-        _copiesAutomatically = _random.Next(5) == 0;
-        if (_copiesAutomatically)
-            (_sourceConfig[ModeKey], _sinkConfig["truncate.enabled"]) = ("snapshot", "true");
         if (UsesAvro)
             Array.ForEach([_sourceConfig, _sinkConfig], UseAvro);
     }
@@ -79,12 +67,13 @@ internal sealed partial class Pipeline
     /// <summary>The remedies that the operator has followed.</summary>
     public SortedSet<string> Remedies { get; } = [];
 
+    /// <summary>For each comparison of the tables, whether it needed an operator.</summary>
+    public List<bool> Comparisons { get; } = [];
+
     /// <summary>Whether a kill may have caused redeliveries, which a sink appends if the table has no key.</summary>
     public bool MayRedeliver { get; set; }
 
     private bool UsesAvro => Seed % 2 == 1;
-
-    private bool IsCopying => _sourceConfig.ContainsKey(ModeKey);
 
     private int MarkerCount => _layout is { HasKey: true, Partitions: > 1 } ? Markers : 1;
 
@@ -95,7 +84,8 @@ internal sealed partial class Pipeline
     private string Sink => $"{_source.Name}-sink";
 
     public override string ToString() =>
-        $"seed {Seed} ({(UsesAvro ? "Avro" : "JSON")}, {_layout}{(_sourceConfig.ContainsKey("skipped.operations") ? ", truncate events" : "")}{(_copiesAutomatically ? ", automatic copies" : "")}): {string.Join(", ", _application.Migrations)}. Remedies: {(Remedies.Count == 0 ? "none" : string.Join(", ", Remedies))}.";
+        $"seed {Seed} ({(UsesAvro ? "Avro" : "JSON")}, {_layout}): {string.Join(", ", _application.Migrations)}. "
+        + $"Remedies: {(Remedies.Count == 0 ? "none" : string.Join(", ", Remedies))}.";
 
     /// <summary>Returns the statements and the operator's actions so far.</summary>
     public string DescribeHistory() => string.Join('\n', _history);
@@ -105,7 +95,7 @@ internal sealed partial class Pipeline
         // A table that the user has created has narrower types than one that the sink creates.
         if (_random.Next(2) == 0)
             await _sink.QueryAsync(_application.CreateTable(isSink: true));
-        await RunAsync([SignalTable, _application.CreateTable(isSink: false), .. Enumerable.Range(0, 30).Select(_ => _application.Insert())]);
+        await RunAsync([_application.CreateTable(isSink: false), .. Enumerable.Range(0, 30).Select(_ => _application.Insert())]);
         await ConfigureSourceAsync();
 
         // The sink's consumer would create the topic with one partition.
@@ -172,37 +162,35 @@ internal sealed partial class Pipeline
 
     public Task RunStepsAsync() => RunAsync([.. Enumerable.Range(0, StepsPerRound).Select(_ => _application.Step())]);
 
-    /// <summary>Waits until the sink equals the source, and follows the remedies that the statuses name.</summary>
+    /// <summary>Follows the remedies that the statuses name, until the sink equals the source. A difference without a report ends in a timeout.</summary>
     public async Task VerifyAsync()
     {
-        _hasEmptiedSink = false;
         await InsertMarkersAsync();
-        await AwaitAsync("the sink equals the source", async () =>
+        await AwaitAsync("the sink equals the source, and no status reports a difference", async () =>
         {
             await UnblockAsync();
             if (!await HasCaughtUpAsync())
                 return false;
-            if (await FindDifferenceAsync() is null)
-                return true;
-            if (await FindReportAsync() is { } report && !IsCopying)
-                await CopyAgainAsync(report);
+            var (source, sink) = (await _platform.TaskOfAsync(Source), await _platform.TaskOfAsync(Sink));
+            if (source?["progress"] is null || sink is null)
+                return false;
+            if (RebuildSetting().Match(TextOf(source)) is { Success: true } report)
+                await RebuildAsync(report.Groups[1].Value, TextOf(source));
+            else if (TextOf(source).Contains("Sinks may", StringComparison.Ordinal))
+                return false;
+            else if (ClearOptions().Match(TextOf(sink)) is { Success: true } options)
+                await EmptySinkAsync(options.Value, TextOf(sink));
             else
-                await EmptySinkIfAdvisedAsync();
+                return await FindDifferenceAsync() is null;
             return false;
         });
-        if (IsCopying && _layout.Partitions > 1)
-            await DiscardReportAsync();
-        else if (IsCopying)
-            await AwaitAsync("the copy ends the report", async () =>
-                await _platform.TaskOfAsync(Source) is { } task && !TextOf(task).Contains(Table, StringComparison.Ordinal)
-            );
 
         // The pipeline must still work.
         await RunAsync([_application.Insert(++_lastId)]);
         await AwaitAsync("a later row arrives", async () => await FindDifferenceAsync() is null);
         _history.Add("-- The tables are equal");
-        if (!_copiesAutomatically && _sourceConfig.Remove(ModeKey))
-            await ConfigureSourceAsync();
+        Comparisons.Add(_actions > 0);
+        _actions = 0;
     }
 
     [GeneratedRegex(@"(\.[0-9]*[1-9])0+\b|\.0+\b")]
@@ -213,6 +201,12 @@ internal sealed partial class Pipeline
 
     [GeneratedRegex(@"--group \S+ --topic \S+ --reset-offsets --to-latest")]
     private static partial Regex SkipOptions();
+
+    [GeneratedRegex(@"--group \S+ --topic \S+ --reset-offsets --to-current")]
+    private static partial Regex ClearOptions();
+
+    [GeneratedRegex(@"^Sinks may .*set rebuild\.tables=(\S+) on this connector", RegexOptions.Multiline)]
+    private static partial Regex RebuildSetting();
 
     private static string TextOf(JsonNode? task) => $"{task?["trace"]} {task?["waits_for"]}";
 
@@ -254,6 +248,7 @@ internal sealed partial class Pipeline
             Assert.True(isKey ? _application.HasChangedKey : subject.Length > 0 && _layout.Hazard == Hazard.OtherKind, $"The source failed: {source}");
             if (Remedies.Add($"{(isKey ? "key" : "value")} compatibility"))
             {
+                _actions++;
                 await _platform.DisableCompatibilityAsync(subject);
                 await _platform.SendAsync(HttpMethod.Post, $"/connectors/{Source}/tasks/0/restart");
             }
@@ -268,89 +263,62 @@ internal sealed partial class Pipeline
             await _platform.StopAsync(Sink);
             var skipsBacklog = _layout.Partitions > 1;
             if (skipsBacklog)
-                await _platform.SkipBacklogAsync(
+                await _platform.ResetOffsetsAsync(
                     Assert.Single(SkipOptions().Matches(TextOf(sink)).Select(match => match.Value).Distinct()),
                     _sinkConfig["topics"]
                 );
             await DropSinkTableAsync();
             await _platform.ResumeAsync(Sink);
             if (!skipsBacklog)
+            {
+                await RequestCopyAsync();
                 return;
+            }
 
             // The markers and a copy may have been skipped.
             Remedies.Add("skip");
-            _hasEmptiedSink = false;
-            await SignalAsync("execute-snapshot");
+            await RequestCopyAsync();
             await InsertMarkersAsync();
         }
     }
 
-    private async Task<string?> FindReportAsync() =>
-        TextOf(await _platform.TaskOfAsync(Source)) is var text
-        && text.Contains(Table, StringComparison.Ordinal)
-        && text.Contains(CopyRemedy, StringComparison.Ordinal)
-            ? text
-            : null;
-
-    private async Task CopyAgainAsync(string report)
+    // The sink has caught up, and the application does not write. The status can be that of the task before the last request.
+    private async Task RebuildAsync(string tables, string status)
     {
-        _history.Add($"-- Following: {report}");
-        Remedies.Add("copy");
-        await _platform.StopAsync(Sink);
-        if (report.Contains("truncate.enabled=true", StringComparison.Ordinal))
-            _sinkConfig["truncate.enabled"] = "true";
-        if (report.Contains("new primary key", StringComparison.Ordinal) && !Remedies.Contains("drop"))
-            await DropSinkTableAsync();
-        await ConfigureSinkAsync();
-        await _platform.ResumeAsync(Sink);
-        _sourceConfig[ModeKey] = "snapshot";
-        await ConfigureSourceAsync();
-    }
-
-    // The sink has caught up, and the application does not write.
-    private async Task EmptySinkIfAdvisedAsync()
-    {
-        var status = TextOf(await _platform.TaskOfAsync(Source));
-        if (_hasEmptiedSink || !status.Contains(_layout.HasKey ? EmptyRemedy : KeylessRemedy, StringComparison.Ordinal))
+        if (int.Parse(tables.Split('@')[^1], CultureInfo.InvariantCulture) <= _requests)
             return;
         _history.Add($"-- Following: {status}");
-        _hasEmptiedSink = true;
-        Remedies.Add("empty");
-        await _sink.QueryAsync("delete from orders");
-        if (_layout.HasKey)
-        {
-            await _platform.SendAsync(HttpMethod.Post, $"/connectors/{Source}/tasks/0/restart");
-            return;
-        }
-        (_sourceConfig["snapshot.mode"], _sourceConfig["snapshot.include.collection.list"]) = ("always", Table);
-        await ConfigureSourceAsync();
+        Remedies.Add(_layout.HasKey ? "rebuild" : "empty");
+        if (!_layout.HasKey)
+            await _sink.QueryAsync("delete from orders");
+        await RequestCopyAsync();
+        Assert.Equal(tables, _sourceConfig[RebuildKey]);
     }
 
-    // The report of a table that cannot be truncated remains after its copy. A report without a difference needs no copy.
-    private async Task DiscardReportAsync()
+    private async Task EmptySinkAsync(string options, string status)
     {
-        if (_sourceConfig.Remove("snapshot.mode") && _sourceConfig.Remove("snapshot.include.collection.list"))
-        {
-            await _platform.StopAsync(Source);
-            await ConfigureSourceAsync();
-            await _platform.ResumeAsync(Source);
-        }
-        await AwaitAsync("the report is discarded", async () =>
-        {
-            var task = await _platform.TaskOfAsync(Source);
-            if (TextOf(task).Contains(DiscardSignal, StringComparison.Ordinal))
-                await SignalAsync(DiscardSignal);
-            return task?["progress"] is not null && !TextOf(task).Contains($"{Table} (", StringComparison.Ordinal);
-        });
+        Assert.True(_layout.Partitions > 1, $"The sink did not apply a truncation: {status}");
+        _history.Add($"-- Following: {status}");
+        Remedies.Add("empty");
+        await _platform.StopAsync(Sink);
+        await _sink.QueryAsync("delete from orders");
+        await _platform.ResetOffsetsAsync(options, _sinkConfig["topics"]);
+        await _platform.ResumeAsync(Sink);
+        await RequestCopyAsync();
     }
 
-    private Task SignalAsync(string type) =>
-        RunAsync([$$"""insert into signals values ('{{++_signals}}', '{{type}}', '{"data-collections": ["{{Table}}"]}')"""]);
+    private Task RequestCopyAsync()
+    {
+        _actions++;
+        _sourceConfig[RebuildKey] = $"{Table}@{++_requests}";
+        return ConfigureSourceAsync();
+    }
 
     private async Task DropSinkTableAsync()
     {
         _history.Add("-- Dropping the sink's table");
         Remedies.Add("drop");
+        _actions++;
         await _sink.QueryAsync("drop table orders");
     }
 

@@ -63,8 +63,8 @@ internal sealed class Platform : IAsyncDisposable
         );
     }
 
-    /// <summary>Runs the command that skips a stopped sink's backlog. It retries while a killed worker is still a member of the group.</summary>
-    public Task SkipBacklogAsync(string options, string topic) => Worker.AwaitAsync($"the offsets of {topic} are reset", async () =>
+    /// <summary>Runs the command that resets a stopped sink's offsets. It retries while a killed worker is still a member of the group.</summary>
+    public Task ResetOffsetsAsync(string options, string topic) => Worker.AwaitAsync($"the offsets of {topic} are reset", async () =>
         {
             var arguments = $"--bootstrap-server {_broker!.Bootstrap} {options} --execute";
             var result = await Distribution.Barnabas.RunAsync("kafka-consumer-groups", arguments.Split(' '));

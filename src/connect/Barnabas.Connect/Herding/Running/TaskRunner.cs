@@ -19,6 +19,7 @@ internal sealed class TaskRunner(
     Action<ConnectorTaskId, string> onTopic,
     LocalCounts localCounts,
     CapturingConnectors captures,
+    ConnectorPeers peers,
     TimeProvider time,
     ILogger logger
 )
@@ -60,6 +61,7 @@ internal sealed class TaskRunner(
             var task = await creation;
             (task as WorkerSourceTask)?.Rejected = action.Rejected;
             (task as WorkerSinkTask)?.CapturingConnectors = captures.List;
+            (task as WorkerSinkTask)?.Truncations.Peers = peers;
             localCounts.Add(id, task.Records);
             await run.AttachAsync(task);
             localCounts.RemoveIfClosed(id);

@@ -6,7 +6,7 @@ using static Barnabas.Connect.Transforms.Debezium.ChangeEvents;
 
 namespace Barnabas.Connect.Transforms.Debezium;
 
-/// <summary>Replaces a change event with its row. A truncate event is dropped or becomes a marker, and other records pass unchanged.</summary>
+/// <summary>Replaces a change event with its row. A truncate event becomes a marker if deletes become tombstones, and other records pass unchanged.</summary>
 internal sealed class ExtractNewRecordState : ITransformation
 {
     private const string ModeKey = "delete.tombstone.handling.mode";
@@ -27,11 +27,6 @@ internal sealed class ExtractNewRecordState : ITransformation
         .Flag("operation.header", false, "The older setting that adds the header __debezium-operation.")
         .Text("route.by.field", "", "The column whose value is the new topic.")
         .Flag("replace.null.with.default", false, "Whether the rewrite modes replace nulls with the fields' defaults.")
-        .Flag(
-            "keep.truncations",
-            false,
-            "Whether a truncate event becomes a record with only the header __truncate. Implied by truncate.enabled and stale.table.handling.mode=snapshot."
-        )
         .Text("drop.fields.header.name", "", "Not supported: must be empty.");
 
     private readonly Dictionary<Schema, Schema> _schemas = [];
@@ -43,8 +38,6 @@ internal sealed class ExtractNewRecordState : ITransformation
     private bool _replacesNull;
 
     public ConfigDef Config => Definition;
-
-    public bool KeepsTruncations { get; set; }
 
     public bool RoutesByField => _routeField.Length > 0;
 
@@ -66,7 +59,6 @@ internal sealed class ExtractNewRecordState : ITransformation
             "rewrite-with-tombstone" => ("rewrite", true),
             _ => ("none", false),
         };
-        KeepsTruncations = values.GetBoolean("keep.truncations");
         _fields = References(values.GetList("add.fields").Concat(values.GetList("add.source.fields")), values.GetString("add.fields.prefix"));
         _headers = References(values.GetList("add.headers"), values.GetString("add.headers.prefix"));
         if (values.GetBoolean("operation.header"))
@@ -76,9 +68,9 @@ internal sealed class ExtractNewRecordState : ITransformation
 
     public ConnectRecord? Apply(ConnectRecord record)
     {
-        // With route.by.field, the table's rows have no common destination.
+        // A truncation is dropped if deletes are. With route.by.field, the table's rows have no common destination.
         if (Truncations.IsMarker(record) || (EnvelopeOf(record) is not null && Truncations.Matches(record)))
-            return KeepsTruncations && !RoutesByField ? Truncations.ToMarker(record) : null;
+            return (_deletes == "none" || _keepsTombstones) && !RoutesByField ? Truncations.ToMarker(record) : null;
         if (record.Value is null)
         {
             var operations = _headers.Where(header => header.Field == "op").Select(header => new ConnectHeader(header.Name, Schema.String, "d"));

@@ -61,7 +61,7 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
             {
                 status.Warn(
                     $"Failed to find the exact log position of the copy of {copy.Name}, which has no key. If rows were written while the copy started, "
-                        + $"sinks can have them twice, and the table's rows must be copied again. {StaleTables.KeylessRemedy}"
+                        + $"sinks can have them twice. To correct that, pause its writes, empty the sinks' tables, and list it in {RebuildRequests.Key}."
                 );
             }
             var source = await PlanAsync(copy, definition, cancellationToken);

@@ -83,16 +83,11 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
 
     private void WriteTruncation(in Change change, bool isNew)
     {
-        var route = config.SkippedOperations.Contains('t', StringComparison.Ordinal) ? null : Writer.RouteTruncate(change.Table, change.Source);
-        if (route is not { IsHarmful: true })
-            Writer.Write(change, isNew);
-        else if (isNew)
-            status.Skip($"A truncation has no event, because {route.Obstacle}.");
-        var report = new StaleReport(change.Table.Name, Staleness.Rows, "it was truncated");
-        if (isNew && route is { Obstacle: null })
-            _orderChecks.Enqueue((report, route.Topic));
-        else if (isNew)
-            Report(report, route?.Obstacle ?? "skipped.operations omits truncate events");
+        var obstacle = Writer.WriteTruncate(change.Table, change.Source, isNew);
+        if (isNew && obstacle is not null)
+            Report(new(change.Table.Name, Staleness.Rows, "it was truncated"), obstacle);
+        else if (isNew && change.Table.KeySchema is not null)
+            _tables.OnTruncated(change.Table.Name);
     }
 
     // The transforms route a table's rows like its truncate event.
@@ -125,10 +120,8 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     {
         var (offset, policy) = (output.Offset, config.Snapshot);
         var keys = new RecordKeys(config, status, offset);
-        var (copiesRows, stale) = (offset is null && policy.CopiesRows, new StaleTables(config, status, keys, offset));
+        var (copiesRows, stale) = (offset is null && policy.CopiesRows, new StaleTables(config, status, offset));
         keys.OnChanged = stale.Add;
-        if (!output.HasWritten)
-            stale.OnTaskStarted();
         if (offset is not null && await Log.ResumeAsync(offset, cancellationToken) is { } gap)
         {
             if (!policy.RecoversFromGap)

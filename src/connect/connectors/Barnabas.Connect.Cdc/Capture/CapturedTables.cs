@@ -37,8 +37,7 @@ internal sealed record TableSurvey(List<TablePart> Parts, List<PartCheck> Checks
 internal sealed record TableCopy(TableName Name, List<TablePart> Parts, string? Condition = null);
 
 /// <summary>
-/// Ensures that each captured row is copied, is in the log, or is reported as missing. A table that the user adds to the filters is only reported, as
-/// Debezium does not copy it either. Rows that the log has missed under unchanged filters are copied. Only <see cref="SurveyAsync"/> is thread-safe.
+/// Ensures that each captured row is copied, is in the log, or is reported as missing. Only <see cref="SurveyAsync"/> is thread-safe.
 /// </summary>
 internal sealed class CapturedTables(
     CdcConfig config,
@@ -54,6 +53,7 @@ internal sealed class CapturedTables(
     private const string EscapesKey = "topic_escapes";
     private const string IncludedColumnsKey = "included_columns";
     private const string ExcludedColumnsKey = "excluded_columns";
+    private const string MasksKey = "masks";
     private const int MaxNames = 20;
 
     private readonly TableRepair _repair = new(config, database, status, coverage, stale);
@@ -78,6 +78,7 @@ internal sealed class CapturedTables(
     {
         coverage.Save(fields);
         stale.Save(fields);
+        fields[MasksKey] = config.ColumnRules.Summary;
         if (_cursor is not null)
             fields[CursorKey] = SnapshotCursor.Format([_cursor]);
         if (config.Topics.Escapes)
@@ -104,6 +105,7 @@ internal sealed class CapturedTables(
         coverage.SetDue(due, true);
         _cursor = _cursor is not null && due.Contains(_cursor.Name) ? null : _cursor;
         await ReportIncludedColumnsAsync([.. tables], cancellationToken);
+        await ReportChangedMasksAsync([.. tables], cancellationToken);
     }
 
     /// <summary>Records a change without row events. The rows that an unfinished copy has already read do not count.</summary>
@@ -124,6 +126,9 @@ internal sealed class CapturedTables(
         _cursor = _cursor?.Name == report.Table ? null : _cursor;
         OnReported(report.Table);
     }
+
+    /// <inheritdoc cref="StaleTables.OnTruncated"/>
+    public void OnTruncated(TableName table) => stale.OnTruncated(table);
 
     /// <summary>Returns the tables that the initial snapshot has not copied yet.</summary>
     public async Task<List<TableCopy>> PlanSnapshotAsync(CancellationToken cancellationToken)
@@ -176,7 +181,7 @@ internal sealed class CapturedTables(
         survey.Changes is { HasChanges: true }
         || survey.Checks.Exists(check => check.Rows is not (LoggedRows.Unpublished or LoggedRows.Undecided))
         || survey.Recreated.Count > 0
-        || _repair.HasWork
+        || _repair.HasWork(survey.Parts)
         || survey.Parts.Exists(part => coverage.IsDue(part.Table) && MayBeCopied(part));
 
     /// <summary>Updates the coverage and the warnings, and returns the rows that must be copied.</summary>
@@ -193,8 +198,15 @@ internal sealed class CapturedTables(
             coverage.Retain(survey.Parts);
         writer.Keys.Retain(survey.Parts.Select(part => part.Table));
         _parts = survey.Parts;
-        ReportUncopied();
+        status.SetWarning(
+            "parts",
+            _parts.Count > TableCoverage.MaxStoredParts
+                ? "The offset cannot list this many tables and partitions, so sinks silently lack the earlier rows of those that are added or attached while "
+                    + "the task is stopped. Divide the tables among several connectors."
+                : null
+        );
         var restarted = await _repair.StartAsync(survey.Parts, writer, cancellationToken);
+        ReportUncopied();
         _cursor = _cursor is not null && restarted.Contains(_cursor.Name) ? null : _cursor;
         return
         [
@@ -212,7 +224,7 @@ internal sealed class CapturedTables(
         IEnumerable<TablePart> Undecided() => survey.Checks.Where(check => check.Rows == LoggedRows.Undecided).Select(check => check.Part);
     }
 
-    /// <summary>Leaves the tables of a failed copy to an incremental snapshot.</summary>
+    /// <summary>Reports the tables of a failed copy, which the next session repeats.</summary>
     public void Abandon(List<TableCopy> copies)
     {
         foreach (var copy in copies.Where(copy => coverage.IsDue(copy.Name) || !copy.Parts.TrueForAll(coverage.Covers)))
@@ -264,13 +276,12 @@ internal sealed class CapturedTables(
             }
             covered.Add(check.Part);
 
-            // Renaming a large table must not delay the stream by a copy.
             if (check.Rows == LoggedRows.Renamed && !isSuccessor)
                 Report(new(table, Staleness.Values, "it has rows from before it was renamed or given another owner"));
             else if (check.Rows != LoggedRows.All && IsCopied(table))
                 coverage.SetUncopied(table, true);
             else if (check.Rows != LoggedRows.All)
-                status.Warn($"Rows of {table} that were written before it was published have no events. To copy them, request an incremental snapshot.");
+                status.Warn($"Rows of {table} that were written before it was published have no events. To copy them, list it in {RebuildRequests.Key}.");
         }
         coverage.Add(covered);
         return incomplete;
@@ -291,6 +302,19 @@ internal sealed class CapturedTables(
         }
     }
 
+    private async Task ReportChangedMasksAsync(HashSet<TableName> tables, CancellationToken cancellationToken)
+    {
+        if (offset?.Text(MasksKey) is not { } earlier || earlier == config.ColumnRules.Summary)
+            return;
+        var (before, after) = (ColumnRules.ColumnsOf(earlier), ColumnRules.ColumnsOf(config.ColumnRules.Summary));
+        foreach (var row in await database.Sql.QueryAsync(database.ColumnsQuery, cancellationToken))
+        {
+            var (table, column) = (new TableName(row[0]!, row[1]!), string.Join('.', row));
+            if (tables.Contains(table) && (before.Matches(column) || after.Matches(column)))
+                Report(new(table, Staleness.Values, "the column masks were changed"));
+        }
+    }
+
     private bool IsCopied(TableName table) => config.Snapshot.CopiesRows && config.SnapshotTables.Accepts(table.ToString());
 
     private bool AwaitsFirstCopy(TableName table) => database.HasAddedKeyless(table) && IsCopied(table) && !coverage.CoversPredecessor(new(table, ""));
@@ -300,14 +324,19 @@ internal sealed class CapturedTables(
 
     private void ReportUncopied()
     {
-        var tables = _parts.Select(part => part.Table).Distinct().Where(table => coverage.IsUncopied(table) && IsCopied(table)).ToList();
+        var tables = _parts
+            .Select(part => part.Table)
+            .Distinct()
+            .Where(table => coverage.IsUncopied(table) && !coverage.IsDue(table) && IsCopied(table))
+            .ToList();
         var names = string.Join(", ", tables.Take(MaxNames)) + (tables.Count > MaxNames ? " and others" : "");
         status.SetWarning(
             "uncopied",
             tables.Count == 0
                 ? null
-                : $"These tables were added after the snapshot, and their earlier rows have no events: {names}. Request an incremental snapshot, "
-                    + "or reset the offsets. If the rows are not needed, leave the tables out of snapshot.include.collection.list."
+                : $"These tables were added after the snapshot, and their earlier rows have no events: {names}. To copy them, "
+                    + StaleTables.DescribeCopy(stale.Requests.SettingFor(tables.Take(MaxNames)))
+                    + " If the rows are not needed, leave the tables out of snapshot.include.collection.list."
         );
     }
 

@@ -13,9 +13,6 @@ internal record TablePart(TableName Table, string Id)
     /// <summary>A text that is the same for a part and its replacement.</summary>
     public virtual string Place => Table.ToString();
 
-    /// <summary>The partitioned table at the top, if the table is a partition with its own topic.</summary>
-    public TableName? Root { get; init; }
-
     /// <summary>Whether the log reports its changes.</summary>
     public bool IsLogged { get; init; } = true;
 }
@@ -33,7 +30,7 @@ internal sealed class TableCoverage
     private const string DueKey = "due_tables";
 
     // An offset must fit into a record.
-    private const int MaxStoredParts = 20_000;
+    public const int MaxStoredParts = 20_000;
 
     private readonly long _filters;
     private readonly long _version;
@@ -81,7 +78,7 @@ internal sealed class TableCoverage
         _uncopied = _uncopied.With(_uncopied.Set.Intersect(parts.Select(part => HashOf(part.Table))));
     }
 
-    /// <summary>Whether a table has rows without events, which only an incremental snapshot will copy.</summary>
+    /// <summary>Whether a table has rows without events, which need a copy.</summary>
     public bool IsUncopied(TableName table) => _uncopied.Set.Contains(HashOf(table));
 
     public void SetUncopied(TableName table, bool isUncopied) =>

@@ -25,9 +25,18 @@ internal sealed partial class ColumnRules
     public ColumnRules(IReadOnlyDictionary<string, string> configs)
     {
         // Masks sort before truncations, and so take precedence.
-        foreach (var (key, columns) in configs.Where(pair => IsRule(pair.Key)).OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        var rules = configs.Where(pair => IsRule(pair.Key)).OrderBy(pair => pair.Key, StringComparer.Ordinal).ToList();
+        foreach (var (key, columns) in rules)
             _rules.Add((new NameFilter(key, columns), Parse(key, columns)));
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', rules))), 0, sizeof(uint));
+        Summary = rules.Count == 0 ? "" : $"{hash} {string.Join(',', rules.Select(rule => rule.Value))}";
     }
+
+    /// <summary>A text for the offset that changes with the rules: a hash, because a key can contain a salt, and the columns.</summary>
+    public string Summary { get; }
+
+    /// <summary>Returns the columns of the rules that have a <see cref="Summary"/>.</summary>
+    public static NameFilter ColumnsOf(string summary) => new("column.mask", summary[(summary.IndexOf(' ', StringComparison.Ordinal) + 1)..]);
 
     public IEnumerable<NameFilter> Masks => _rules.Where(entry => entry.Rule.IsMask).Select(entry => entry.Columns);
 

@@ -112,8 +112,8 @@ internal static class DebeziumKeys
             result.TryAdd("field.name.adjustment.mode", "avro");
         if (Is("flush.lsn.source", "false"))
             result.TryAdd("lsn.flush.mode", "manual");
-        if (Is("truncate.handling.mode", "include"))
-            result.TryAdd("skipped.operations", "none");
+        if (Value("truncate.handling.mode") is { Length: > 0 })
+            result.TryAdd("skipped.operations", Is("truncate.handling.mode", "include") ? "none" : "t");
         return result;
 
         string? Value(string key) => result.GetValueOrDefault(key)?.Trim();

@@ -136,8 +136,29 @@ internal sealed class EventWriter
     /// <summary>Writes a row of a snapshot.</summary>
     public void WriteRead(TableSchema table, object?[] row, Struct source) => WriteEvent(table, "r", null, row, source, _headers);
 
-    /// <summary>Writes the truncate event that precedes a table's copy, even if <c>skipped.operations</c> omits truncations.</summary>
-    public void WriteTruncate(TableSchema table, Struct source) => WriteEvent(table, "t", null, null, source, _headers);
+    /// <summary>Writes a truncate event. If it is not new, it is only counted.</summary>
+    /// <returns>Null if every replica applies the truncation or reports that it differs, and otherwise a clause that explains why not.</returns>
+    public string? WriteTruncate(TableSchema table, Struct source, bool isNew)
+    {
+        if (_config.SkippedOperations.Contains('t', StringComparison.Ordinal))
+            return Omit("skipped.operations omits truncate events");
+        var route = RouteTruncate(table, source);
+
+        // Consumers expect an event that a transform has distorted only if the user has asked for truncate events.
+        if (route.Fails || (!route.IsRecognizable && !_config.Values.IsGiven("skipped.operations")))
+            return Omit(route.Obstacle!);
+        WriteEvent(table, "t", null, null, source, route.Obstacle is { } obstacle ? Truncations.WithObstacle(_headers, obstacle) : _headers);
+        if (!isNew)
+            Records.RemoveAt(Records.Count - 1);
+        return route.IsRecognizable ? null : route.Obstacle;
+
+        string Omit(string reason)
+        {
+            if (isNew)
+                Skip($"A truncation has no event, because {reason}.");
+            return reason;
+        }
+    }
 
     /// <summary>Finds out what the connector's transforms would do with a table's truncate event.</summary>
     public TruncationRoute RouteTruncate(TableSchema table, Struct source)
@@ -149,10 +170,10 @@ internal sealed class EventWriter
             Value = new Struct(table.EnvelopeSchema, [null, null, source, null, "t", 0L, 0L, 0L]),
             Headers = _headers,
         };
-        return Router?.Route(record, Topics.Claimed) ?? new(table.Topic, []);
+        return Router?.Route(record, Topics.Claimed) ?? new(table.Topic);
     }
 
-    /// <summary>Returns a clause that explains why sinks skip a truncate event in a topic, or null if its records are ordered.</summary>
+    /// <summary>Returns a clause that explains why the records of a topic are not ordered, or null if they are.</summary>
     /// <exception cref="RetriableException">Kafka did not return the topic's partitions.</exception>
     public async Task<string?> FindOrderObstacleAsync(string topic, CancellationToken cancellationToken) =>
         Router is not null && await Router.CountPartitionsAsync(topic, cancellationToken) > 1 ? $"the topic {topic} has several partitions" : null;

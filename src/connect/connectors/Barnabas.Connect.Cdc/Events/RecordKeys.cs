@@ -58,8 +58,10 @@ internal sealed partial class RecordKeys
         return key;
     }
 
-    /// <summary>Records the key of a table that is about to be copied. After a truncation, no row has the earlier key.</summary>
-    public void OnCopying(TableSchema table, bool isTruncated) => _last = (table, Track(table, reportsChange: !isTruncated));
+    /// <summary>Records the key of a table that is about to be rebuilt.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="isEmptied">Whether sinks are emptied, so that no row has an earlier key.</param>
+    public void OnRebuilding(TableSchema table, bool isEmptied) => _last = (table, Track(table, reportsChange: !isEmptied));
 
     /// <summary>Removes the tables that no longer exist or are no longer captured.</summary>
     public void Retain(IEnumerable<TableName> tables)

@@ -17,7 +17,7 @@ internal sealed partial class CascadingKeys(MySqlDatabase database, CdcConfig co
     {
         // MySQL 9.6 introduced this variable, and logs cascades if it is off.
         var isLogged = database.Variables.GetValueOrDefault("innodb_native_foreign_keys") == "OFF";
-        if (_isChecked || isLogged || !config.Snapshot.Streams || config.Choice(StaleTables.ModeKey) == "ignore")
+        if (_isChecked || isLogged || !config.Snapshot.Streams)
             return;
         _isChecked = true;
         try

@@ -88,7 +88,7 @@ internal sealed class CatalogSurvey(PostgreSqlDatabase database, CdcConfig confi
         earlier.Parents is [.., var root]
         && Array.Exists(tables, table => table.Parents?.Contains(root) == true)
         && !Array.Exists(tables, table => table.Oid == earlier.Oid)
-            ? new(earlier.Name, Staleness.Rows, $"this partition of {root} was dropped") { Root = root }
+            ? new(earlier.Name, Staleness.Rows, $"this partition of {root} was dropped")
             : new(earlier.Name, Staleness.Dropped, "it was dropped or renamed");
 
     // A copy omits these columns too, so the warning does not end with one.

@@ -16,11 +16,7 @@ internal sealed class PublishedRows(PostgreSqlDatabase database, CdcConfig confi
             .. from table in tables
             where table.HasEvents && config.IsCaptured(table.Name)
             from leaf in tree.LeavesOf(table)
-            select new Part(table.Name, table.Oid, leaf.Oid, table.IsPublished ? PathOf(leaf, table, hasPassed: false) : null)
-            {
-                Root = tree.AncestorsOf(table).LastOrDefault()?.Name,
-                IsLogged = table.IsPublished,
-            },
+            select new Part(table.Name, table.Oid, leaf.Oid, table.IsPublished ? PathOf(leaf, table, hasPassed: false) : null) { IsLogged = table.IsPublished },
         ];
 
         // The attachments up to the table of the events, and further up to the first member of the publication.

@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
-using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Elasticsearch.Settings;
 
@@ -45,7 +44,6 @@ internal sealed class SinkConfig
         Upserts = Is("write.method", "upsert") || Is("index.write.method", "upsert");
         (OnNull, OnMalformed, OnConflict) = (BehaviorOf(SinkKeys.NullValues), BehaviorOf(SinkKeys.Malformed), BehaviorOf(SinkKeys.Conflicts));
         VersionHeader = Values.GetString(SinkKeys.VersionHeader) is { Length: > 0 } header ? header : null;
-        Truncates = Values.GetBoolean(Truncations.Key);
         (BatchSize, MaxInFlightRequests) = (Values.GetInt("batch.size"), Values.GetInt("max.in.flight.requests"));
         (ReadTimeout, Compresses) = (Values.GetMilliseconds("read.timeout.ms"), Values.GetBoolean("connection.compression"));
         (CompactsMaps, TimestampFields) = (Values.GetBoolean("compact.map.entries"), Values.GetList("data.stream.timestamp.field"));
@@ -76,12 +74,6 @@ internal sealed class SinkConfig
             SinkKeys.VersionHeader,
             "It applies only to inserts into an index, with the key as document ID"
         );
-        // The records after a replayed truncation must overwrite the versions that it has deleted.
-        Reject(
-            Truncates && (Indexes.AreDataStreams || VersionHeader is not null || OnConflict != Behavior.Overwrite || IdSourceOf("") != IdSource.Key),
-            Truncations.Key,
-            $"It needs an index, the key as document ID, no {SinkKeys.VersionHeader}, and {SinkKeys.Conflicts}=overwrite"
-        );
         var isTolerant = string.Equals(configs.GetValueOrDefault("errors.tolerance")?.Trim(), "all", StringComparison.OrdinalIgnoreCase);
         foreach (var key in (string[])[SinkKeys.Malformed, SinkKeys.Conflicts])
             Reject(!isTolerant && Is(key, "report"), key, "It needs errors.tolerance=all");
@@ -100,7 +92,11 @@ internal sealed class SinkConfig
 
     public bool Upserts { get; }
 
-    public bool Truncates { get; }
+    /// <summary>Why a truncation cannot be applied, or null. The records after a replayed truncation must overwrite the versions that it has deleted.</summary>
+    public string? TruncationObstacle =>
+        VersionHeader is not null ? $"{SinkKeys.VersionHeader} is set"
+        : OnConflict != Behavior.Overwrite ? $"{SinkKeys.Conflicts} is not overwrite"
+        : null;
 
     public int BatchSize { get; }
 

@@ -2,7 +2,6 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
-using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Elasticsearch.Settings;
 
@@ -63,7 +62,6 @@ internal static class SinkKeys
         Add("topic.schema.ignore", ConfigType.List, "", "The topics for which schema.ignore is true.");
         Add("compact.map.entries", ConfigType.Boolean, "true", "Whether a map with string keys becomes an object instead of an array of keys and values.");
         Add(VersionHeader, ConfigType.String, "", "The header with the document's version. The highest version wins.");
-        Flag(Truncations.Key, "Whether a truncate event deletes all documents of the index. The topic must have one partition, and an index of its own.");
         Add(UnchangedValue.Key, ConfigType.String, UnchangedValue.Default, "The value that marks an unchanged field, whose stored value is kept.");
 
         group = "Errors";

@@ -37,6 +37,8 @@ public sealed class HttpSinkTask : SinkTask
     {
         _context = context;
         _config = new HttpSinkConfig(configs);
+        if (SinkUrl.HasKey(_config.Values.GetString(HttpSinkConfig.UrlKey)))
+            context.Truncations?.Configure(_ => TruncationHandling.Skip);
         _method = HttpMethod.Parse(_config.Values.GetString("request.method").ToUpperInvariant());
         _body = new BodyWriter(_config);
         _endpoint = new HttpEndpoint(_config.Values, _config.Headers, context.Time, context.Logger);

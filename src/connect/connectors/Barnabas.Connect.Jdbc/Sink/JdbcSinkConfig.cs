@@ -3,7 +3,6 @@ using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.PlainJson;
-using Barnabas.Connect.Records;
 
 namespace Barnabas.Connect.Jdbc.Sink;
 
@@ -44,7 +43,6 @@ internal sealed class JdbcSinkConfig
         Fields = Values.GetList("fields.whitelist").ToHashSet();
         Times = Values.GetList("timestamp.fields.list").ToHashSet();
         Deletes = Values.GetBoolean("delete.enabled");
-        Truncates = Values.GetBoolean(Truncations.Key);
         Json = PlainJsonOptions.Of(Values);
         var listed = EpochUnit.Of(Values, "timestamp.precision.mode");
         ListedUnit = !listed.IsExplicit && Json.Unit.IsExplicit ? Json.Unit : listed;
@@ -63,11 +61,8 @@ internal sealed class JdbcSinkConfig
     /// <summary>The numeric fields that contain timestamps.</summary>
     public IReadOnlySet<string> Times { get; }
 
-    /// <summary>Whether a tombstone deletes the row with its key.</summary>
+    /// <summary>Whether a tombstone deletes the row with its key, and a truncation all rows.</summary>
     public bool Deletes { get; }
-
-    /// <summary>Whether a truncate event deletes all rows of its table.</summary>
-    public bool Truncates { get; }
 
     public PlainJsonOptions Json { get; }
 

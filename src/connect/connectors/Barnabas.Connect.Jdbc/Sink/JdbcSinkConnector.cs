@@ -1,5 +1,6 @@
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Plugins;
 using Barnabas.Connect.Sdk;
@@ -27,6 +28,30 @@ public sealed class JdbcSinkConnector : SinkConnector, IExtensibleConnector
 
     /// <inheritdoc/>
     public override bool UsesUndefinedKey(string key) => ConnectionKeys.IsForDriver(key);
+
+    /// <inheritdoc/>
+    public override SinkTargets TargetsOf(IReadOnlyDictionary<string, string> configs)
+    {
+        var config = new JdbcSinkConfig(configs);
+        var dialect = DialectCatalog.Create(config.Values, _dialects);
+        var names = new TableNames(dialect.Sink, config);
+        return new(
+            topic => names.TableOf(topic).Name.ToUpperInvariant(),
+            async (topic, cancellationToken) =>
+            {
+                try
+                {
+                    await using var connection = await dialect.OpenAsync(cancellationToken);
+                    var table = await DatabaseIdentity.ResolveAsync(dialect, connection, names.TableOf(topic), cancellationToken);
+                    return await DatabaseIdentity.ReadAsync(connection, cancellationToken) is { } database ? $"{database}/{table}" : null;
+                }
+                catch (Exception error) when (Connections.IsDatabaseFailure(error))
+                {
+                    throw new RetriableException($"Failed to identify the table {names.TableOf(topic)}: {WriteFailures.Describe(error)}", error);
+                }
+            }
+        );
+    }
 
     /// <inheritdoc/>
     public override ConnectTask NewTask() => new JdbcSinkTask { Dialects = _dialects };

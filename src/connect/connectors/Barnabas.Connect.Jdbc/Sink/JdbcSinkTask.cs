@@ -54,8 +54,11 @@ public sealed class JdbcSinkTask : SinkTask
         _evolution = new TableEvolution(_dialect, _config, context.Logger) { Warns = context.Warns, IsTolerant = context.Errants is not null };
         _writer = new RecordWriter(_dialect, _config, context.ConnectorName, _evolution, context.Logger);
         _targets = new TargetCheck(dialect, _writer.Names, context);
-        if (_config.Truncates)
-            context.Truncations?.Enable();
+        var handling =
+            _config.Deletes ? TruncationHandling.Apply
+            : _config.KeyMode is PrimaryKeyMode.None or PrimaryKeyMode.Kafka ? TruncationHandling.Store
+            : TruncationHandling.Skip;
+        context.Truncations?.Configure(_ => handling);
         _retriesLeft = _config.Values.GetInt("max.retries");
         _orphans = new OrphanRows(_retriesLeft);
         context.RetryDelay = _config.Values.GetMilliseconds("retry.backoff.ms");
@@ -73,7 +76,7 @@ public sealed class JdbcSinkTask : SinkTask
     /// <inheritdoc/>
     public override async Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
-        if (records.Any(Truncations.Matches))
+        if (_config!.Deletes && records.Any(Truncations.Matches))
             records = await WithoutSkippedTruncationsAsync(records, cancellationToken);
         IReadOnlyList<SinkRecord> written = [];
         foreach (var part in SchemaChanges.Split(records, _config!))
@@ -166,17 +169,18 @@ public sealed class JdbcSinkTask : SinkTask
             _context!.Acknowledge(record);
     }
 
-    // Without truncate.enabled, an event that is not unwrapped is an ordinary row.
     private async Task<List<SinkRecord>> WithoutSkippedTruncationsAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         var kept = new List<SinkRecord>(records.Count);
         foreach (var record in records)
         {
-            if (!_config!.Truncates && Truncations.IsMarker(record))
-                _context!.Skip(record, Truncations.DisabledReason);
-            else if (!_config.Truncates || !Truncations.Matches(record) || await _context!.MayTruncateAsync(record, SharesTableWith(record), cancellationToken))
+            if (!Truncations.Matches(record) || await _context!.MayTruncateAsync(record, SharesTableWith(record), cancellationToken))
                 kept.Add(record);
         }
+
+        // A task that has lost the partition would delete the rows that its next owner has written.
+        if (kept.Exists(Truncations.Matches))
+            await _context!.ConfirmAssignment(cancellationToken);
         return kept;
     }
 

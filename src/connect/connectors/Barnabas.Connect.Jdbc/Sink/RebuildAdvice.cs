@@ -29,8 +29,8 @@ internal static class RebuildAdvice
             + "When the source has caught up with its database, stop the sink, preview the new offsets, and then replace --dry-run with --execute: "
             + $"kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group {ShellText.Quote(group)} --topic {topic} --reset-offsets --to-latest --dry-run\n"
             + $"Then drop {table}, empty any other table that {topic} writes to, resume the sink, and copy all source tables of those tables again. "
-            + "Without auto.create, first create the table with the source's present definition. To copy a captured table, send an execute-snapshot signal, or "
-            + "run its connector once with snapshot.mode=always and the table in snapshot.include.collection.list.";
+            + "Without auto.create, first create the table with the source's present definition. To copy a captured table, "
+            + "list it in its connector's rebuild.tables.";
     }
 
     private static string List(string label, IEnumerable<string> names) =>

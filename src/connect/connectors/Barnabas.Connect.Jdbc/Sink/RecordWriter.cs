@@ -405,5 +405,5 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         return plan.Write is null ? plan : _plans[key] = plan;
     }
 
-    private bool IsTruncation(SinkRecord record) => config.Truncates && Truncations.Matches(record);
+    private bool IsTruncation(SinkRecord record) => config.Deletes && Truncations.Matches(record);
 }

@@ -277,7 +277,7 @@ internal sealed class TableEvolution(ISinkDialect dialect, JdbcSinkConfig config
     private bool MustMatch(SinkRecord record, WriteColumn column) =>
         _matched.Contains((record.Topic, column.Target.Name, column.Target.TypeName))
         || ColumnMismatch.IsTooNarrow(column.Target, column.Schema)
-        || (config.Truncates && !(config.Json.Unit.IsExplicit && column.Schema.Name is null && TypeKinds.Of(column.Target) == ColumnKind.Date));
+        || (config.Deletes && !(config.Json.Unit.IsExplicit && column.Schema.Name is null && TypeKinds.Of(column.Target) == ColumnKind.Date));
 
     private void ReportMismatch(SinkRecord record, RowPlan plan, WriteColumn column)
     {

@@ -88,7 +88,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
 
         // A partitioned table's key has further columns, and a surrogate key has a unique index beside it. Neither merges records.
         var mergesRecords = !hasIndex && !key.IsSubsetOf(primary.Select(column => column.Name));
-        if ((config.Truncates && isWritten) || (mergesRecords && config.KeyMode == PrimaryKeyMode.RecordKey))
+        if ((config.Deletes && isWritten) || (mergesRecords && config.KeyMode == PrimaryKeyMode.RecordKey))
             throw new MissingTargetException(problem) { IsKeyMismatch = true };
         if ((isWritten || !hasIndex) && _keyWarnings.Count < MaxKeyWarnings && _keyWarnings.Add(problem))
             JdbcLogMessages.KeyDiffers(logger, problem);

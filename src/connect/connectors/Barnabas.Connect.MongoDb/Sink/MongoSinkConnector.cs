@@ -1,6 +1,9 @@
 using Barnabas.Connect.Config;
+using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
@@ -13,7 +16,28 @@ internal sealed class MongoSinkConnector : SinkConnector
 
     public override ConfigDef Config => SinkKeys.All;
 
-    public override bool UsesUndefinedKey(string key) => key.StartsWith("topic.override.", StringComparison.Ordinal);
+    public override bool UsesUndefinedKey(string key) =>
+        key.StartsWith("topic.override.", StringComparison.Ordinal) && !key.EndsWith(SinkConfig.RemovedKey, StringComparison.Ordinal);
+
+    public override SinkTargets TargetsOf(IReadOnlyDictionary<string, string> configs)
+    {
+        var config = new SinkConfig(configs, TimeProvider.System);
+        return new(
+            topic => config.ForTopic(topic).FindTarget(topic)?.ToString(),
+            async (_, cancellationToken) =>
+            {
+                using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
+                try
+                {
+                    return await DeploymentIdentity.ReadAsync(connection, cancellationToken);
+                }
+                catch (Exception error) when (error is MongoException || MongoErrors.IsOutage(error))
+                {
+                    throw connection.Outage("write to", error);
+                }
+            }
+        );
+    }
 
     public override ConnectTask NewTask() => new MongoSinkTask();
 

@@ -35,8 +35,7 @@ internal sealed class MongoSinkTask : SinkTask
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _writer = new BulkWriter(_connection, context);
         _targets = new TargetCheck(_connection, context);
-        if (_config.Truncates)
-            context.Truncations?.Enable();
+        context.Truncations?.Configure(topic => _config.ForTopic(topic).TruncationHandling);
         context.RetryDelay = RetryDelay;
         context.BufferWaitsFor("MongoDB to acknowledge them");
         return Task.CompletedTask;
@@ -56,7 +55,11 @@ internal sealed class MongoSinkTask : SinkTask
             }
 
             topic.AddWrites(record, writes);
-            if (writes.Count == count)
+            if (writes.Count > count)
+                continue;
+            if (topic.FindRemoval(record) is { } removal)
+                _context!.Truncations?.Refuse(record, removal);
+            else
                 _context!.Skip(record, "The record is a tombstone, or a change event that changes no document (change.data.capture.handler).");
         }
 
@@ -106,13 +109,17 @@ internal sealed class MongoSinkTask : SinkTask
     // Returns null if the truncation is skipped.
     private async Task<MongoNamespace?> FindTruncatedAsync(SinkRecord record, TopicConfig topic, CancellationToken cancellationToken)
     {
-        if (!topic.Truncates)
-            _context!.Skip(record, Truncations.DisabledReason);
-        else if (topic.FindTruncated(record) is not { } target)
-            _context!.Skip(record, "A truncation was not applied, because namespace.mapper finds no collection for it. Delete the removed rows manually.");
-        else if (await _context!.MayTruncateAsync(record, other => _config!.ForTopic(other.Topic).FindTruncated(other) == target, cancellationToken))
-            return target;
-        return null;
+        if (topic.FindTarget(record.Topic) is not { } target)
+        {
+            _context!.Truncations?.Refuse(record, "namespace.mapper selects the collection by a field");
+            return null;
+        }
+        if (!await _context!.MayTruncateAsync(record, other => (_config!.ForTopic(other.Topic).FindTarget(other.Topic) ?? target) == target, cancellationToken))
+            return null;
+
+        // A task that has lost the partition would delete the documents that its next owner has written.
+        await _context.ConfirmAssignment(cancellationToken);
+        return target;
     }
 
     private async Task CompletePendingAsync(CancellationToken cancellationToken)

@@ -11,6 +11,9 @@ namespace Barnabas.Connect.MongoDb.Sink;
 /// <summary>The sink's configuration, with the overrides of each topic applied. Not thread-safe.</summary>
 internal sealed class SinkConfig
 {
+    /// <summary>A key that stored connectors can still set for a topic. It has no effect.</summary>
+    public const string RemovedKey = "truncate.enabled";
+
     private const string OverridePrefix = "topic.override.";
 
     private readonly Dictionary<string, TopicConfig> _overridden = [];
@@ -51,7 +54,6 @@ internal sealed class SinkConfig
         var topics = ConfigValue.SplitList(configs.GetValueOrDefault("topics", ""));
         var usesDefault = topics.Count == 0 || !topics.All(_overridden.ContainsKey);
         List<TopicConfig> used = [.. _overridden.Values.Concat(usesDefault ? [_default.Value] : [])];
-        Truncates = used.Exists(topic => topic.Truncates);
         Warnings = [.. used.SelectMany(topic => topic.Warnings).Distinct()];
         if (Connection.Url.W is WriteConcern.WCount { Value: <= 1 })
             Warnings = [.. Warnings, "With w=0 or w=1, an election can roll back records whose offsets are committed. Set w=majority in connection.uri."];
@@ -61,9 +63,6 @@ internal sealed class SinkConfig
 
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <summary>Whether the truncations of any topic are applied.</summary>
-    public bool Truncates { get; }
-
     public TopicConfig ForTopic(string topic) => _overridden.TryGetValue(topic, out var config) ? config : _default.Value;
 
     // Topics and keys both contain dots, so the topic ends where the longest known key begins.
@@ -72,7 +71,7 @@ internal sealed class SinkConfig
         var rest = name[OverridePrefix.Length..];
         var key = SinkKeys
             .PerTopic.Keys.Select(key => key.Name)
-            .Concat(["errors.tolerance", "errors.log.enable", "max.num.retries", "retries.defer.timeout"])
+            .Concat(["errors.tolerance", "errors.log.enable", "max.num.retries", "retries.defer.timeout", RemovedKey])
             .Where(key => rest.EndsWith("." + key, StringComparison.Ordinal))
             .MaxBy(key => key.Length);
         return key is null

@@ -30,7 +30,6 @@ internal static class SinkKeys
             .Number("rate.limiting.every.n", "0", "0", "The number of bulk writes between delays; 0 for no delays.")
             .Number("rate.limiting.timeout", "0", "0", "The length of each delay, in milliseconds.")
             .Flag("delete.on.null.values", false, "Whether a tombstone deletes the document of its key.")
-            .Flag(Records.Truncations.Key, false, "Whether the truncate event of a captured table deletes all documents of the collection.")
             .Flag("numeric.times.as.dates", false, "Whether Avro's and Debezium's numeric dates and timestamps are stored as dates, which hold milliseconds.")
             .Text("writemodel.strategy", Package + "writemodel.strategy.DefaultWriteModelStrategy", "The class that builds the write for a record.")
             .Text("delete.writemodel.strategy", Package + "writemodel.strategy.DeleteOneDefaultStrategy", "The class that builds the write for a tombstone.")

@@ -6,6 +6,7 @@ using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.MongoDb.Documents;
 using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
+using Barnabas.Connect.Sdk;
 using MongoDB.Bson;
 using MongoDB.Driver;
 
@@ -28,10 +29,13 @@ internal sealed class TopicConfig
         _namespaces = new NamespaceMapper(values);
         _cdc = CdcHandler.Create(values);
         _unchanged = new UnchangedFields(new UnchangedValue(values.GetString(UnchangedValue.Key)));
-        Truncates = values.GetBoolean(Truncations.Key);
         _convertsTimes = values.GetBoolean("numeric.times.as.dates");
         TimeSeries = TimeSeriesConfig.Create(values, time);
         var ids = _ids = new IdStrategy(values, time);
+        TruncationHandling =
+            _cdc is not null || values.GetBoolean("delete.on.null.values") ? TruncationHandling.Apply
+            : ids.UsesOnlyKey ? TruncationHandling.Skip
+            : TruncationHandling.Store;
         _processors = PostProcessors.Create(values, ids, Warnings);
         if (TimeSeries is { ConvertsTime: true })
             _processors.Add(document => TimeSeries.ConvertTime(document, roundings));
@@ -64,7 +68,7 @@ internal sealed class TopicConfig
     /// <summary>Whether the records are MongoDB's change events.</summary>
     public bool ReplicatesChanges => _cdc is { IsChangeStream: true };
 
-    public bool Truncates { get; }
+    public TruncationHandling TruncationHandling { get; }
 
     public bool ToleratesErrors { get; }
 
@@ -72,11 +76,11 @@ internal sealed class TopicConfig
 
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Whether a record is a truncation. Without a handler and <c>truncate.enabled</c>, a whole event is an ordinary document.</summary>
+    /// <summary>Whether a record is a truncation. Unless the sink applies deletes, a whole event is an ordinary document.</summary>
     public bool IsTruncation(SinkRecord record)
     {
-        if (record.Key is not null || (_cdc is not { IsChangeStream: false } && !Truncates))
-            return Truncations.IsMarker(record);
+        if (record.Key is not null || TruncationHandling != TruncationHandling.Apply)
+            return false;
         try
         {
             return record.Value is string or byte[] ? new SinkDocument(record).Value?.Field("op") is BsonString { Value: "t" } : Truncations.Matches(record);
@@ -88,9 +92,20 @@ internal sealed class TopicConfig
         }
     }
 
-    /// <summary>Returns the collection that a truncation empties, or null if it depends on fields that the record lacks.</summary>
-    public MongoNamespace? FindTruncated(SinkRecord record)
+    /// <summary>Returns a clause that describes a change event without writes if it has removed or replaced a collection, and otherwise null.</summary>
+    public string? FindRemoval(SinkRecord record) =>
+        ReplicatesChanges ? ChangeRemovals.Describe(new SinkDocument(record, isStoredData: true).Value ?? []) : null;
+
+    /// <summary>Returns the collection of all records of a topic, or null if it depends on their fields.</summary>
+    public MongoNamespace? FindTarget(string topic)
     {
+        var record = new SinkRecord
+        {
+            Topic = topic,
+            OriginalTopic = topic,
+            OriginalPartition = 0,
+            Offset = 0,
+        };
         try
         {
             return _namespaces.Map(new SinkDocument(record), requiresFields: true);

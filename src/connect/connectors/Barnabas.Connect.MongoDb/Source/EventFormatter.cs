@@ -70,6 +70,45 @@ internal sealed class EventFormatter
         };
     }
 
+    /// <summary>
+    /// Returns the records that tell replicas of a dropped or renamed collection, unless the event's own record does: a rename also replaces its target, and
+    /// a stream of documents and tombstones has no record of the event.
+    /// </summary>
+    public IEnumerable<SourceRecord> FormatRemovals(
+        BsonDocument change,
+        IReadOnlyDictionary<string, object?> partition,
+        IReadOnlyDictionary<string, object?> offset
+    )
+    {
+        if (ChangeRemovals.Describe(change) is not { } removal)
+            yield break;
+        if (!PublishesDocumentsOnly)
+        {
+            if (
+                change.Field("to") is BsonDocument target
+                && Format(change, partition, offset) is { } record
+                && TopicOf(target) is { } topic
+                && topic != record.Topic
+            )
+                yield return record with
+                {
+                    Topic = topic,
+                };
+            yield break;
+        }
+        var collections = new[] { change.Field("ns"), change.Field("to") }.OfType<BsonDocument>().Where(name => _publishesTombstones && name.Contains("coll"));
+        foreach (var topic in collections.Select(TopicOf).OfType<string>().Distinct())
+        {
+            yield return new SourceRecord
+            {
+                Topic = topic,
+                SourcePartition = partition,
+                SourceOffset = offset,
+                Headers = Truncations.WithObstacle(ConnectHeaders.Empty, removal),
+            };
+        }
+    }
+
     /// <summary>Returns a bad record with the key and value of an event as JSON, whatever the output format is. It has no offset.</summary>
     public SourceRecord FormatInvalid(BsonDocument change, string reason) =>
         new()

@@ -180,7 +180,15 @@ internal sealed class MongoSourceTask : SourceTask
             return [];
         var position = new SourcePosition(token, copy);
         var offset = position.ToOffset();
-        var records = events.Select(change => Format(change, offset)).OfType<SourceRecord>().ToList();
+        var records = new List<SourceRecord>(events.Count);
+        foreach (var change in events)
+        {
+            var record = Format(change, offset);
+            if (record is not null)
+                records.Add(record);
+            if (record?.Defect is null && ChangeRemovals.Describe(change) is not null)
+                records.AddRange(_config.Formatter.FormatRemovals(change, _partition, offset));
+        }
         if (records.Count == 0 && IdleRecord(position, offset) is { } idle)
             records.Add(WithOffset(idle, offset));
         if (records.Count > 0)

@@ -35,6 +35,8 @@ public sealed class MqttSinkTask : SinkTask
         _options = MqttOptions.Of(values, context.ConnectorName, context.TaskNumber);
         _timeout = values.GetMilliseconds(MqttSinkConnector.TimeoutKey);
         _isClean = values.GetBoolean(MqttSinkConnector.CleanKey);
+        if (values.GetString(MqttSinkConnector.TopicKey).Contains("${key}", StringComparison.Ordinal))
+            context.Truncations?.Configure(_ => TruncationHandling.Skip);
         _writer = new MessageWriter(values.GetString(MqttSinkConnector.TopicKey), values.GetBoolean(MqttSinkConnector.RetainedKey), _options);
         await MqttConnection.ConnectAtStartAsync(() => ConnectAsync(cancellationToken), context.WaitsFor, context.Time, cancellationToken);
     }
