@@ -125,7 +125,7 @@ public sealed class PostgreSqlTests(Servers servers)
     public async Task Swapping_deferrable_keys_copies_the_table_again()
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key deferrable, v int); insert into t values (1, 1), (2, 2);");
-        await using var capture = await TestCapture.StartAsync(database, "status.update.interval.ms=50", "stale.table.handling.mode=snapshot");
+        await using var capture = await TestCapture.StartAsync(database, "status.update.interval.ms=50");
         await database.QueryAsync("update t set v = v + 10; insert into t values (5, 5); update t set id = 6 where id = 5; update t set v = 0 where id = 6");
         await capture.PollUntilAsync(() => capture.Changes.Contains("u {'id':6,'v':0}"));
         Assert.Null(capture.Warnings);
