@@ -67,6 +67,15 @@ public sealed class LayoutTests
         Assert.Equal("""{"required":"new","v":null}""", System.Text.Encoding.UTF8.GetString(_store.Files[file]).TrimEnd());
     }
 
+    [Fact]
+    public async Task A_decimal_is_a_number_in_a_JSON_file()
+    {
+        var schema = SchemaBuilder.Struct().Field("v", LogicalTypes.DecimalBuilder(2).Build()).Build();
+        var task = await TaskDriver.StartAsync(_store, ["flush.size=1"]);
+        await task.PutValuesAsync([new Struct(schema).Put("v", BigDecimal.Parse("19.90"))]);
+        Assert.Equal("""{"v":19.90}""", System.Text.Encoding.UTF8.GetString(_store.Files[Assert.Single(_store.DataFiles)]).TrimEnd());
+    }
+
     [Theory]
     [InlineData("io.confluent.connect.hdfs.parquet.ParquetFormat", "parquet")]
     [InlineData("io.confluent.connect.hdfs3.string.StringFormat", "txt")]
