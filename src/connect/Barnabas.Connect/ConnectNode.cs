@@ -8,6 +8,7 @@ using Barnabas.Connect.Rest;
 using Barnabas.Connect.Secrets;
 using Barnabas.Connect.Tasks;
 using Barnabas.Connect.Worker;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect;
@@ -15,16 +16,22 @@ namespace Barnabas.Connect;
 /// <summary>A complete worker: its stores, herder and REST API.</summary>
 public sealed class ConnectNode : IAsyncDisposable
 {
-    private readonly RestServer _rest;
+    private static readonly TimeSpan ReloadBackoff = TimeSpan.FromSeconds(5);
 
-    private ConnectNode(Herder herder, RestServer rest)
+    private readonly RestServer _rest;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _reloading;
+    private volatile Herder _herder;
+
+    private ConnectNode(Herder herder, RestServer rest, Func<CancellationToken, Task<Herder>> startHerder, TimeProvider time, ILogger logger)
     {
-        Herder = herder;
+        _herder = herder;
         _rest = rest;
+        _reloading = ReloadAfterTruncationsAsync(startHerder, time, logger);
     }
 
-    /// <summary>The herder, which manages the connectors.</summary>
-    public Herder Herder { get; }
+    /// <summary>The herder, which manages the connectors. It is replaced if the cluster is restored from a backup.</summary>
+    public Herder Herder => _herder;
 
     /// <summary>The addresses of the REST API.</summary>
     public IReadOnlyCollection<string> Addresses => _rest.Addresses;
@@ -79,8 +86,38 @@ public sealed class ConnectNode : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await _stopping.CancelLaterAsync();
+        await _reloading.Ended();
         await _rest.DisposeAsync();
         await Herder.DisposeAsync();
+    }
+
+    // Nothing is reused, because the clients also remember offsets and leader epochs from before the restore.
+    private async Task ReloadAfterTruncationsAsync(Func<CancellationToken, Task<Herder>> startHerder, TimeProvider time, ILogger logger)
+    {
+        OneThread.LeaveCallersContext();
+        while (true)
+        {
+            NodeLogMessages.Reloading(logger, await _herder.Truncated.Joined().WaitAsync(_stopping.Token));
+            _rest.Detach();
+            while (!await TryReloadAsync())
+                await Task.Delay(ReloadBackoff, time, _stopping.Token);
+        }
+
+        async Task<bool> TryReloadAsync()
+        {
+            try
+            {
+                await _herder.DisposeAsync();
+                _herder = await startHerder(_stopping.Token);
+                return true;
+            }
+            catch (Exception error) when (!_stopping.IsCancellationRequested)
+            {
+                NodeLogMessages.ReloadFailed(logger, error.Message.TrimEnd('.'));
+                return false;
+            }
+        }
     }
 
     private static async Task<ConnectNode> StartPartsAsync(
@@ -108,23 +145,34 @@ public sealed class ConnectNode : IAsyncDisposable
         var restOptions = RestOptions.Of(config, environment.Time, logger).Within(WorkerReach.Of(config, [config], environment));
         var restLogger = environment.LoggerFactory.CreateLogger("Barnabas.Connect.Rest");
         var rest = await RestServer.StartAsync(restOptions, http, environment.Transport, environment.Time, restLogger);
-        Herder? herder = null;
         try
         {
-            var clusterId = await ClusterIdAsync(config, environment, cancellationToken);
-            var parts = new WorkerComponentFactory(config, environment, WorkerAddress.Of(config, rest.Addresses), http, restOptions.Tls);
-            herder = parts.CreateHerder(plugins, loggers, logger, out var others);
-            await herder.StartAsync(cancellationToken);
-            rest.Attach(herder, others, clusterId);
-            NodeLogMessages.Started(logger, string.Join(", ", rest.Addresses), clusterId);
-            return new ConnectNode(herder, rest);
+            return new ConnectNode(await StartHerderAsync(cancellationToken), rest, StartHerderAsync, environment.Time, logger);
         }
         catch
         {
             await rest.DisposeAsync();
-            if (herder is not null)
-                await herder.DisposeAsync();
             throw;
+        }
+
+        async Task<Herder> StartHerderAsync(CancellationToken token)
+        {
+            var clusterId = await ClusterIdAsync(config, environment, token);
+            var parts = new WorkerComponentFactory(config, environment, WorkerAddress.Of(config, rest.Addresses), http, restOptions.Tls);
+            var herder = parts.CreateHerder(plugins, loggers, logger, out var others);
+            try
+            {
+                await herder.StartAsync(token);
+            }
+            catch
+            {
+                await herder.DisposeAsync();
+                throw;
+            }
+
+            rest.Attach(herder, others, clusterId);
+            NodeLogMessages.Started(logger, string.Join(", ", rest.Addresses), clusterId);
+            return herder;
         }
     }
 

@@ -17,6 +17,16 @@ internal static partial class NodeLogMessages
     )]
     public static partial void JarsIgnored(ILogger logger, string folder);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The topic {Topic} has lost records, as in a restore of the cluster or an unclean election. "
+            + "Stopping all tasks, and restarting them from the stored configurations and offsets."
+    )]
+    public static partial void Reloading(ILogger logger, string topic);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to reload the worker's topics: {Reason}. Retrying.")]
+    public static partial void ReloadFailed(ILogger logger, string reason);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Loaded {Count} plugin(s) from {File}.")]
     public static partial void PluginsLoaded(ILogger logger, int count, string file);
 

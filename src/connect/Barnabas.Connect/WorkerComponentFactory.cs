@@ -51,13 +51,11 @@ internal sealed class WorkerComponentFactory(WorkerConfig config, ClientEnvironm
         if (!HasGroup)
         {
             others = null;
-            IOffsetStore store = config.IsDistributed
-                ? CreateOffsetStore()
-                : new FileOffsetStore(config.Values.GetString("offset.storage.file.filename")) { Time = environment.Time };
+            IOffsetStore store = config.IsDistributed ? CreateOffsetStore() : CreateFileStore(suffix: "");
             return new Herder(
                 plugins,
                 new MemoryConfigStore(),
-                new MemoryStatusStore(),
+                new MemoryStatusStore { LossFile = config.IsDistributed ? null : CreateFileStore(suffix: ".lost") },
                 store,
                 new ConnectWorker(config, plugins, store, environment) { Flow = Dedicated?.Flow },
                 new SingleWorker(),
@@ -92,6 +90,8 @@ internal sealed class WorkerComponentFactory(WorkerConfig config, ClientEnvironm
         Topic(config, topic, "offset.storage", config.Values.GetInt("offset.storage.partitions"));
 
     private KafkaOffsetStore CreateOffsetStore() => new(OffsetTopic(config, config.Values.GetString("offset.storage.topic")), environment);
+
+    private FileOffsetStore CreateFileStore(string suffix) => new(config.Values.GetString("offset.storage.file.filename") + suffix) { Time = environment.Time };
 
     // When transactions are in use, the consumer must skip aborted records.
     private static KafkaLogOptions Topic(WorkerConfig config, string topic, string prefix, int partitions) =>

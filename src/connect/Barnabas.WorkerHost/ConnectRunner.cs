@@ -69,7 +69,6 @@ internal static class ConnectRunner
             ["group.id"] = "connect-cluster",
             ["key.converter"] = "org.apache.kafka.connect.json.JsonConverter",
             ["value.converter"] = "org.apache.kafka.connect.json.JsonConverter",
-            ["offset.flush.interval.ms"] = "10000",
             ["listeners"] = listener,
             ["scheduled.rebalance.max.delay.ms"] = "0",
         };
@@ -129,7 +128,7 @@ internal static class ConnectRunner
                 ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)),
                 context.Stop
             );
-            telemetry?.ExportTaskStates(node.Herder);
+            telemetry?.ExportTaskStates(node);
             telemetry?.ExportCertificates(() => node.Certificates);
             foreach (var connector in connectors)
             {

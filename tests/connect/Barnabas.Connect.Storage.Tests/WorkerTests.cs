@@ -110,7 +110,9 @@ public sealed class WorkerTests : IDisposable
         // One fetch returns all three records, so the third is in an open file when the first offset is committed.
         await connect.ProduceAsync("t", "a", "b", "c");
         await connect.ConfigureAsync(TaskDriver.Config($"store.url={_datasets.Url}", "topics=t", "format.class=StringFormat", "flush.size=2"));
-        await connect.WaitUntilAsync("the first put has ended", async () => (await connect.GetOffsetsAsync()).Count > 0);
+        await connect.WaitUntilAsync("the first put has ended", async () =>
+            (await connect.GetOffsetsAsync()).Any(offset => offset.Value!["kafka_offset"] is 2L)
+        );
         await connect.StopAsync();
         Assert.Equal(["a", "b", "c"], _datasets.Lines("topics/t"));
         Assert.Equal(3L, Assert.Single(await connect.GetOffsetsAsync()).Value!["kafka_offset"]);

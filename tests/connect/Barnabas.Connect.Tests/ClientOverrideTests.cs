@@ -1,6 +1,8 @@
 using System.Net;
+using Barnabas.Client;
 using Barnabas.Configuration;
 using Barnabas.Connect.Tests.Support;
+using Barnabas.Connect.Worker;
 
 namespace Barnabas.Connect.Tests;
 
@@ -8,6 +10,26 @@ namespace Barnabas.Connect.Tests;
 public sealed class ClientOverrideTests
 {
     private const string Package = "org.apache.kafka.connect.connector.policy.";
+
+    [Theory]
+    [InlineData("unrelated", IsolationLevel.ReadCommitted)]
+    [InlineData("consumer.isolation.level", IsolationLevel.ReadUncommitted)]
+    [InlineData("consumer.override.isolation.level", IsolationLevel.ReadUncommitted)]
+    public void A_sink_reads_committed_records_unless_the_worker_or_the_connector_sets_the_isolation_level(string key, IsolationLevel expected)
+    {
+        var settings = new Dictionary<string, string>
+        {
+            ["bootstrap.servers"] = "localhost:9092",
+            ["key.converter"] = "StringConverter",
+            ["value.converter"] = "StringConverter",
+            ["offset.storage.file.filename"] = "unused",
+            [key] = "read_uncommitted",
+        };
+        var worker = WorkerConfig.Standalone(settings);
+        var clients = new ConnectorClients(settings, new(worker, ClientOverridePolicy.Of(worker.Values)), ClientEnvironment.ForProgram());
+
+        Assert.Equal(expected, clients.ConsumerOptionsOf(new("c", 0)).IsolationLevel);
+    }
 
     [Theory]
     [InlineData("All", "linger.ms", true)]

@@ -148,13 +148,31 @@ public sealed class RecordCountsTests
     public void Acknowledged_ranges_apply_only_to_the_offset_and_topic_that_they_were_committed_for()
     {
         var (topic, other) = (Uuid.Parse("AAAAAAAAAAAAAAAAAAAABw"), Uuid.Parse("AAAAAAAAAAAAAAAAAAAACA"));
-        var metadata = AcknowledgedRanges.None.After([10, 11, 14], next: 17).ToMetadata(10, topic);
+        var metadata = AcknowledgedRanges.None.After([10, 11, 14], next: 17, leaderEpoch: 3).ToMetadata(10, topic);
 
         var restored = AcknowledgedRanges.Parse(new(10, Metadata: metadata), topic);
 
         Assert.Equal([12, 13, 15, 16], Enumerable.Range(0, 30).Where(offset => restored.Contains(offset)));
-        Assert.Equal([11, 12, 13, 15, 16], Enumerable.Range(0, 30).Where(offset => restored.After([10], next: 13).Contains(offset)));
+        Assert.Equal([11, 12, 13, 15, 16], Enumerable.Range(0, 30).Where(offset => restored.After([10], next: 13, leaderEpoch: 3).Contains(offset)));
         Assert.True(AcknowledgedRanges.Parse(new(9, Metadata: metadata), topic).IsEmpty);
         Assert.True(AcknowledgedRanges.Parse(new(10, Metadata: metadata), other).IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(" epoch=3", 12, 3, true)]
+    [InlineData(" epoch=3", 14, 4, true)]
+    [InlineData(" epoch=3", 11, 4, false)]
+    [InlineData("", 11, 4, true)]
+    public void Acknowledged_offsets_are_skipped_unless_a_later_leader_has_reused_them(string epoch, long offset, int leaderEpoch, bool isSkipped)
+    {
+        var (partition, topic, offsets) = (new TopicPartition("t", 0), Uuid.Parse("AAAAAAAAAAAAAAAAAAAABw"), new SinkOffsets());
+        offsets.Open([partition]);
+        offsets.SetTopicId(partition, topic);
+        offsets.Restore(partition, new(10, Metadata: $"acknowledged {topic}@10: 2+2{epoch}"));
+
+        offsets.Consumed(partition, 10, leaderEpoch: 3);
+        offsets.Consumed(partition, offset, leaderEpoch);
+
+        Assert.Equal(isSkipped, offsets.IsAcknowledged(partition, 13));
     }
 }

@@ -204,8 +204,11 @@ public sealed record ConsumerOptions : ClientOptions
     /// <summary>Replaces the lookup of committed offsets for newly assigned partitions. Used by handlers.</summary>
     internal Positions.FetchCommitted? FetchStartOffsets { get; init; }
 
-    /// <summary>Called with the number of unread offsets that a reset has skipped because the position was out of range.</summary>
-    internal Action<Protocol.TopicPartition, long>? OnRecordsLost { get; init; }
+    /// <summary>
+    /// Called with the old and the new position if the log no longer has the old one. A higher position skips unread offsets, and a lower one means that the
+    /// log was truncated. Runs under the subscription lock.
+    /// </summary>
+    internal Action<Protocol.TopicPartition, long, long>? OnPositionLost { get; init; }
 
     /// <summary>
     /// Reads a section of .NET configuration, such as <c>"Kafka": { "BootstrapServers": "localhost:9092" }</c> in <c>appsettings.json</c>. Keys are the names

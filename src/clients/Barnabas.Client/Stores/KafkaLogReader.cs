@@ -71,6 +71,9 @@ internal sealed class KafkaLogReader(
         return partitions.Count;
     }
 
+    /// <inheritdoc cref="Consumer{TKey, TValue}.OffsetsOf"/>
+    public PartitionOffsets? OffsetsOf(TopicPartition partition) => _consumer.OffsetsOf(partition);
+
     /// <summary>Reads up to the high watermarks. Stopping at the last stable offset would miss committed records that follow an open transaction.</summary>
     public Task ReadToEndAsync(CancellationToken cancellationToken) => ReadUpToAsync(IsolationLevel.ReadUncommitted, cancellationToken);
 

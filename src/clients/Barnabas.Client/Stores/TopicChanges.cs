@@ -13,6 +13,7 @@ internal sealed class TopicChanges(StoreTopic options, TimeProvider time)
     private Uuid _id;
     private bool _isDeleted;
     private bool _isRecreated;
+    private bool _isTruncated;
     private long? _missingSince;
     private int _partitionCount;
 
@@ -44,7 +45,17 @@ internal sealed class TopicChanges(StoreTopic options, TimeProvider time)
         }
     }
 
-    /// <summary>An error message if the topic was deleted or re-created, which invalidates the records read so far; otherwise null.</summary>
+    /// <summary>Whether the topic still exists, but has lost records that were read or acknowledged.</summary>
+    public bool IsTruncated
+    {
+        get
+        {
+            lock (_gate)
+                return _isTruncated;
+        }
+    }
+
+    /// <summary>An error message if the topic was deleted, re-created or truncated, which invalidates the records read so far; otherwise null.</summary>
     public string? Loss
     {
         get
@@ -54,6 +65,7 @@ internal sealed class TopicChanges(StoreTopic options, TimeProvider time)
                 var change =
                     _isDeleted ? "deleted"
                     : _isRecreated ? "deleted and re-created"
+                    : _isTruncated ? "truncated or restored from a backup"
                     : null;
                 return change is null ? null : $"{Subject} was {change} while in use. {options.Remedy}";
             }
@@ -86,6 +98,12 @@ internal sealed class TopicChanges(StoreTopic options, TimeProvider time)
             if (!_isRecreated)
                 _partitionCount = Math.Max(_partitionCount, topic.Partitions.Count);
         }
+    }
+
+    public void OnTruncated()
+    {
+        lock (_gate)
+            _isTruncated |= !_isDeleted && !_isRecreated;
     }
 
     public void OnMissing()

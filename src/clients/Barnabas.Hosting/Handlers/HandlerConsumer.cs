@@ -85,8 +85,11 @@ internal sealed class HandlerConsumer : IRebalanceListener
             EnableAutoCommit = false,
             OffsetResetOfTopic = topic => retries.StageOf(topic) is null ? null : OffsetReset.Earliest,
             AutoOffsetReset = _start.LaterPolicy,
-            OnRecordsLost = (partition, count) =>
-                _losses.Add(partition.Topic, count, total => $"Lost up to {total} unread records of {partition.Topic} in an offset reset"),
+            OnPositionLost = (partition, position, next) =>
+            {
+                if (next > position)
+                    _losses.Add(partition.Topic, next - position, total => $"Lost up to {total} unread records of {partition.Topic} in an offset reset");
+            },
         };
         _consumer = NewConsumer();
         _signal = new Signal(_time);

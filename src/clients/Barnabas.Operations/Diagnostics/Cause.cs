@@ -370,10 +370,30 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
     public static readonly Cause ConnectorSkipping = Fault(
         "connector-skipping",
         "Of {read} records, connector {connector} has skipped {skipped} and sent {deadLettered} to the dead letter topic. The last reason was: " + "{detail}",
-        "These records are not retried, and a restart or a configuration change resets the counts, so note them now. Until then, this finding "
+        "These records are not retried, and a restart or a configuration change resets these counts. Until then, this finding "
             + "remains even after a recovery, so recover the records only once. See "
             + Procedures.SkippedRecords
             + " . First correct the cause. A converter must match the records: JsonConverter needs schemas.enable=false for plain JSON."
+    );
+
+    public static readonly Cause ConnectorLostRecords = Fault(
+        "connector-lost-records",
+        "Connector {connector} has lost {records} records, which it neither delivered nor dead-lettered. The last reason, at {time}, was: {detail}",
+        "Correct that cause, and restore the missing data in the destination. See "
+            + Procedures.SkippedRecords
+            + " . This finding remains until you clear the count with DELETE /connectors/NAME/lost."
+    );
+
+    public static readonly Cause ConnectorLogChanged = Note(
+        "connector-log-changed",
+        "A log that connector {connector} reads has changed. At {time}, it reported: {detail}",
+        "Compare the destination with the topic. This finding remains until you clear it with DELETE /connectors/NAME/lost."
+    );
+
+    public static readonly Cause ConnectorIgnoring = Note(
+        "connector-ignoring",
+        "Of {read} records, connector {connector} has ignored {ignored} on purpose. The last reason was: {detail}",
+        "If the destination needs these records, change the setting that the reason names."
     );
 
     public static readonly Cause ConnectorFiltering = Note(

@@ -40,6 +40,10 @@ internal static class ConnectorRules
 
         if (connector is { IsSink: true, HasOwnCluster: true })
             yield return Cause.OtherCluster.With(name, ("group", connector.GroupOf(snapshot.Name)));
+        if (connector.Instance.Lost is var (count, reason, time))
+            yield return count > 0
+                ? Cause.ConnectorLostRecords.With(name, ("records", count), ("time", time), ("detail", reason))
+                : Cause.ConnectorLogChanged.With(name, ("time", time), ("detail", reason));
         List<WorkState> instances = [connector.Instance, .. connector.Tasks];
         List<Explanation> blockers =
         [
@@ -65,7 +69,7 @@ internal static class ConnectorRules
     {
         if (all.Exists(one => Blockers.Contains(one.Cause)))
             return all.Where(one => !GroupObservations.Contains(one.Cause));
-        // A sink commits only once a minute. If it has read records and holds none, its counts are more recent than its offsets.
+        // A sink can commit rarely. If it has read records and holds none, its counts are more recent than its offsets.
         var isWorking =
             snapshot.Connector is { } connector
             && connector.Sum(counts => counts.Read) > 0
@@ -79,14 +83,18 @@ internal static class ConnectorRules
             seconds = ("seconds", snapshot.Seconds),
             read = ("read", connector.Sum(counts => counts.Read));
         var tasks = connector.Tasks.Select(task => task.Records).OfType<TaskCounts>().ToList();
-        var (skipped, deadLettered) = (connector.Sum(counts => counts.Skipped), connector.Sum(counts => counts.DeadLettered));
+        var (skipped, deadLettered) = (connector.Sum(counts => counts.Skipped - counts.Ignored), connector.Sum(counts => counts.DeadLettered));
+        var reason = tasks.MaxBy(counts => counts.LastSkipAt ?? "", StringComparer.Ordinal)?.LastSkipReason ?? "not reported";
         if (skipped + deadLettered > 0)
         {
-            var reason = tasks.MaxBy(counts => counts.LastSkipAt ?? "", StringComparer.Ordinal)!.LastSkipReason ?? "not reported";
             yield return Cause.ConnectorSkipping.With(name, read, ("skipped", skipped), ("deadLettered", deadLettered), ("detail", reason)) with
             {
                 Step = RiskyStep.RewindSink(snapshot),
             };
+        }
+        else if (connector.Sum(counts => counts.Ignored) is > 0 and var ignored)
+        {
+            yield return Cause.ConnectorIgnoring.With(name, read, ("ignored", ignored), ("detail", reason));
         }
         var buffered = connector.Sum(counts => counts.Buffered);
         if (connector.Sum(counts => counts.Filtered) is > 0 and var filtered && connector.Sum(counts => counts.Delivered) + buffered == 0)

@@ -53,6 +53,7 @@ internal sealed record ConnectorState(bool IsSink, WorkState Instance, IReadOnly
                     ? report.ReplaceLineEndings(" ")
                     : null,
             WaitsFor = Text(work, "waits_for"),
+            Lost = Member(work, "lost") is JsonObject lost ? new(Number(lost, "count"), Text(lost, "last_reason") ?? "", Text(lost, "last_at") ?? "") : null,
             Records = Member(work, "records") is JsonObject records
                 ? new(
                     Number(records, "read"),
@@ -63,6 +64,7 @@ internal sealed record ConnectorState(bool IsSink, WorkState Instance, IReadOnly
                     Number(records, "buffered")
                 )
                 {
+                    Ignored = Number(records, "ignored"),
                     LastSkipReason = Text(records, "last_skip_reason"),
                     LastSkipAt = Text(records, "last_skip_at"),
                     BufferWaitsFor = Text(records, "buffer_waits_for"),
@@ -97,11 +99,20 @@ internal sealed record WorkState(string Name, string State)
 
     /// <summary>Null unless a Barnabas worker runs the task.</summary>
     public TaskCounts? Records { get; init; }
+
+    /// <summary>The connector's lost records, or a task's part of them; null if none are reported.</summary>
+    public LostCount? Lost { get; init; }
 }
+
+/// <summary>The records that were lost since the count was cleared, with the last reason and its time in ISO 8601 format.</summary>
+internal sealed record LostCount(long Count, string LastReason, string LastAt);
 
 /// <summary>The outcomes of the records that a task has read since it started.</summary>
 internal sealed record TaskCounts(long Read, long Delivered, long Filtered, long DeadLettered, long Skipped, long Buffered)
 {
+    /// <summary>The skipped records that the connector has dropped on purpose.</summary>
+    public long Ignored { get; init; }
+
     public string? LastSkipReason { get; init; }
 
     /// <summary>The time of the last skip, in ISO 8601 format.</summary>

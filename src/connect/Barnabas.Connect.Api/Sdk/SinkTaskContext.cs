@@ -223,6 +223,15 @@ public sealed class SinkTaskContext
         Ledger?.Skip(record, reason);
     }
 
+    /// <summary>Like <see cref="Skip"/>, but for a bad record that the sink's own settings drop. It adds to the connector's lost records.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public void Discard(SinkRecord record, string reason)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        ArgumentNullException.ThrowIfNull(reason);
+        Ledger?.Discard(record, reason);
+    }
+
     /// <summary>
     /// Counts the records of all earlier puts as delivered, which a sink that buffers otherwise gets only from its next pre-commit. It commits no offset.
     /// </summary>
@@ -317,6 +326,8 @@ internal interface ISinkLedger
     void DeliverAccepted();
 
     void Skip(SinkRecord record, string reason);
+
+    void Discard(SinkRecord record, string reason);
 
     void BufferWaitsFor(string? condition);
 }

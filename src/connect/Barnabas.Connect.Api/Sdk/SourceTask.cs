@@ -119,6 +119,10 @@ public sealed record SourceTaskContext
     /// </summary>
     public Action<string> Skip { get; init; } = _ => { };
 
+    /// <summary>Like <see cref="Skip"/>, but for an item that the task cannot read. It adds to the connector's lost records. Thread-safe.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public Action<string> Discard { get; init; } = _ => { };
+
     /// <summary>Whether the worker waits for the current poll to return, so that it can pause the task. Thread-safe.</summary>
     [Experimental(Experiments.ConnectorHooks)]
     public Func<bool> IsPauseRequested { get; init; } = () => false;

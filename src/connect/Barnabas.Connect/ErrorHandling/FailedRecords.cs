@@ -52,12 +52,15 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     /// <exception cref="ConnectException">It cannot be written.</exception>
     public async Task SkipAsync(ConsumedRecord record, RecordFailure failure, CancellationToken cancellationToken)
     {
-        ledger.Take(new TopicPartition(record.Topic, record.Partition), record.Offset);
-        skipped.Add(record.Location, failure);
+        var partition = new TopicPartition(record.Topic, record.Partition);
+        ledger.Take(partition, record.Offset);
+        var reason = skipped.Add(record.Location, failure);
         try
         {
             var isStored = setup.DeadLetters is { } queue && await queue.WriteAsync(DeadLetter.Of(record), failure, cancellationToken);
-            ledger.Records.Settle(isStored ? RecordOutcome.DeadLettered : RecordOutcome.Skipped);
+            ledger.Records.Settle(isStored ? RecordOutcome.DeadLettered : RecordOutcome.Discarded);
+            if (!isStored)
+                ledger.Lose(partition, record.Offset + 1, 1, reason);
         }
         catch
         {

@@ -18,16 +18,19 @@ internal sealed class SkippedRecords(ConnectorTaskId task, ErrorOptions options,
 
     /// <param name="record">The record's position.</param>
     /// <param name="failure">The failure. Its message may quote the record, so logging it needs <c>errors.log.enable</c>.</param>
-    public void Add(string record, RecordFailure failure)
+    /// <returns>The reason for the status.</returns>
+    public string Add(string record, RecordFailure failure)
     {
         var (stage, count) = (ErrorStages.NameOf(failure.Stage), Interlocked.Increment(ref _count));
-        records.Explain(Describe(record, failure));
+        var reason = Describe(record, failure);
+        records.Explain(reason);
         if (options is { IsLogged: true, LogsMessages: true })
             TaskLogMessages.NamedRecordSkipped(logger, task, record, stage, failure.PluginName, failure.Error.Message);
         else if (options.IsLogged)
             TaskLogMessages.RecordSkipped(logger, task, stage, failure.PluginName, failure.Error.Message);
         else if (IsWarningDue())
             TaskLogMessages.SkippingRecords(logger, task, stage, failure.PluginName, count);
+        return reason;
     }
 
     public void LogTotal()

@@ -41,6 +41,7 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
     private readonly ZombieFencing _fencing;
     private readonly ConnectorQueries _queries;
     private readonly ActiveTopics _topics;
+    private readonly LossLedger _losses;
     private readonly ConnectorRequests _connectors;
     private readonly OffsetRequests _offsetRequests;
     private readonly DeclaredConnectors? _declared;
@@ -71,9 +72,10 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
         _leader = new LeaderClient(configs, group, _writer, others, options, _loop, _requests);
         _fencing = new ZombieFencing(plugins, configs, group, worker, secrets, _writer, _leader, _requests, options.IsExactlyOnce, logger);
         var counts = new LocalCounts();
-        _queries = new ConnectorQueries(plugins, configs, status, counts, secrets, worker.Overrides, options);
+        _losses = new LossLedger(configs, status, options.WorkerId, time, logger);
+        _queries = new ConnectorQueries(plugins, configs, status, counts, _losses, secrets, worker.Overrides, options);
         _topics = new ActiveTopics(configs, status, options);
-        _connectors = new ConnectorRequests(configs, group, _queries, _writer, _loop, _requests, time);
+        _connectors = new ConnectorRequests(configs, group, _queries, _losses, _writer, _loop, _requests, time);
         _offsetRequests = new OffsetRequests(plugins, configs, worker, secrets, _writer, _loop, _requests, options.IsExactlyOnce);
         _duties = new LeaderDuties(configs, group, _writer, _leader, _requests, time, logger);
         if (options.Dedicated is { IsSingleProcess: false } dedicated)
@@ -81,8 +83,15 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
         _rebalances = new RebalanceListener(_loop, _duties, configs, status, time, logger, _stopping.Token);
         var connectors = new ConnectorRunner(_loop, worker, secrets, _leader, time, logger);
         var (captures, peers) = (new CapturingConnectors(plugins, configs, secrets), new ConnectorPeers(plugins, configs, status, secrets, time));
-        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, counts, captures, peers, time, logger);
+        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, counts, _losses, captures, peers, time, logger);
         _executor = new ActionExecutor(connectors, tasks, status, group, options.WorkerId, logger);
+        Task<string>?[] truncations =
+        [
+            (configs as KafkaConfigStore)?.Truncated,
+            (status as KafkaStatusStore)?.Truncated,
+            (offsets as KafkaOffsetStore)?.Truncated,
+        ];
+        Truncated = FirstAsync([.. truncations.OfType<Task<string>>()]);
     }
 
     /// <summary>The installed plugins.</summary>
@@ -96,6 +105,9 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
 
     /// <summary>The ID that this worker writes into statuses.</summary>
     internal string WorkerId => _options.WorkerId;
+
+    /// <summary>Completes with the name of an internal topic that has lost records. The owner must then replace this herder, whose state is invalid.</summary>
+    internal Task<string> Truncated { get; }
 
     /// <summary>Reads the stores and joins the group. Connectors and tasks start in the background.</summary>
     /// <exception cref="ConnectException">A store cannot be read.</exception>
@@ -233,6 +245,11 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
     /// <summary>Returns a connector's configuration and status; null if it lacks either.</summary>
     internal (ConnectorInfo Info, ConnectorStatus Status)? Describe(string name) => _queries.Describe(name);
 
+    /// <summary>Clears a connector's count of lost records.</summary>
+    /// <exception cref="RestException">The connector does not exist (404).</exception>
+    internal Task ClearLostAsync(string name, CancellationToken cancellationToken) =>
+        _requests.RunAsync(token => _losses.ClearAsync(name, token), cancellationToken);
+
     /// <summary>Runs plugin code for a request, such as a validation, on a plugin thread.</summary>
     internal Task<T> CallPluginAsync<T>(ConnectorPlugin? plugin, Func<T> call, CancellationToken cancellationToken) =>
         _requests.RunAsync(_ => _requests.CallPluginAsync(plugin, call), cancellationToken);
@@ -261,6 +278,16 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
     {
         _leader.Verify(signature);
         return _fencing.FenceAsync(name, cancellationToken);
+    }
+
+    private static Task<string> FirstAsync(List<Task<string>> tasks)
+    {
+        var first = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        foreach (var task in tasks)
+            _ = ForwardAsync(task);
+        return first.Task;
+
+        async Task ForwardAsync(Task<string> task) => first.TrySetResult(await task);
     }
 
     private Task<string> ModifyOffsetsAsync(string name, IReadOnlyList<OffsetEntry>? offsets, CancellationToken cancellationToken) =>

@@ -65,4 +65,10 @@ internal static partial class HerderLogMessages
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Connector {Name}: {Warning}")]
     public static partial void UnusedKeys(ILogger logger, string name, string warning);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to store the lost record count of connector {Name}: {Reason}. This change of the count will not survive a restart of the worker."
+    )]
+    public static partial void LossNotStored(ILogger logger, string name, string reason);
 }

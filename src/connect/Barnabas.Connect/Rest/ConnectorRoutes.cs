@@ -27,6 +27,11 @@ internal static class ConnectorRoutes
         routes.Get("/connectors/{name}/status", context =>
             RestJson.WriteAsync(context, 200, json => RestJson.Status(json, handle.Herder.StatusOf(Name(context))))
         );
+        routes.Delete("/connectors/{name}/lost", async context =>
+        {
+            await handle.Herder.ClearLostAsync(Name(context), context.Stop);
+            context.Response.Status = 204;
+        });
         routes.Get("/connectors/{name}/topics", context => TopicsAsync(context, handle.Herder));
         routes.Put("/connectors/{name}/topics/reset", context =>
         {

@@ -22,4 +22,6 @@ internal sealed class HerderHandle
     public WorkerClient? ForwardingClient { get; set; }
 
     public void Attach(Herder herder) => _herder = herder;
+
+    public void Detach() => _herder = null;
 }

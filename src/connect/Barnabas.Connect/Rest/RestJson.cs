@@ -139,7 +139,9 @@ internal static class RestJson
         if (status.Progress is not null)
             json.WriteString("progress", status.Progress);
         if (status.Records is { } counts)
-            Counts(json, counts);
+            Fields(json, "records", counts.ToFields());
+        if (status.Lost is { } lost)
+            Fields(json, "lost", lost.ToFields());
         if (status.Waiting is not { } waiting)
             return;
         json.WriteString("waits_for", waiting.Reason);
@@ -154,10 +156,10 @@ internal static class RestJson
             null => "unknown",
         };
 
-    private static void Counts(Utf8JsonWriter json, RecordCounts counts)
+    private static void Fields(Utf8JsonWriter json, string property, IEnumerable<(string Name, object Value)> fields)
     {
-        json.WriteStartObject("records");
-        foreach (var (name, value) in counts.ToFields())
+        json.WriteStartObject(property);
+        foreach (var (name, value) in fields)
         {
             if (value is long number)
                 json.WriteNumber(name, number);

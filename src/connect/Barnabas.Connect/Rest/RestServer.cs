@@ -92,6 +92,9 @@ internal sealed class RestServer : IAsyncDisposable
         _handle.Attach(herder);
     }
 
+    /// <summary>Returns 503 until another herder is attached.</summary>
+    public void Detach() => _handle.Detach();
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

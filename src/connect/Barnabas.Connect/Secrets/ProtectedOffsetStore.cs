@@ -110,6 +110,9 @@ internal sealed class ProtectedOffsetStore(IOffsetStore inner, string connector,
 
     public Task StopAsync() => Task.CompletedTask;
 
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
+        inner.VerifyAsync([.. keys.Select(Protect)], cancellationToken);
+
     Task IOffsetStore.DiscardPendingAsync() => inner.DiscardPendingAsync();
 
     /// <summary>The records that commit an offset, for a task that writes them in its own transaction.</summary>

@@ -92,6 +92,9 @@ internal sealed class ConnectorOffsetStore(Func<ConnectorOffsetTopics.Lease> acq
 
     public Task StopAsync() => CloseAsync(TimeSpan.Zero);
 
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
+        _started?.VerifyAsync(keys, cancellationToken) ?? Task.CompletedTask;
+
     // Closing the mirror discards its writes to the worker's topic.
     async Task IOffsetStore.DiscardPendingAsync()
     {

@@ -53,6 +53,9 @@ public sealed class KafkaConfigStore : IConfigStore
     /// <inheritdoc cref="KafkaLog.Problem"/>
     internal string? Problem => _log.Problem;
 
+    /// <inheritdoc cref="KafkaLog.Truncated"/>
+    internal Task<string> Truncated => _log.Truncated;
+
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {

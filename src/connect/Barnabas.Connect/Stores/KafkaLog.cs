@@ -28,11 +28,15 @@ public sealed class KafkaLog
     private readonly ClientEnvironment _environment;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource<string> _truncated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Producer<byte[]?, byte[]?>? _producer;
     private Task _discarding = Task.CompletedTask;
     private AdminClient? _admin;
     private KafkaLogReader? _reader;
     private ReplicaGrowth? _growth;
+    private TruncationWatch? _watch;
+    private Task _watching = Task.CompletedTask;
     private bool _isStopped;
 
     /// <summary>Creates the log. It does not connect before <see cref="StartAsync"/>.</summary>
@@ -45,7 +49,16 @@ public sealed class KafkaLog
         _options = options with
         {
             Producer = options.Producer with { AllowAutoCreateTopics = false },
-            Consumer = options.Consumer with { AllowAutoCreateTopics = false, MetadataMaxAge = TopicCheckInterval },
+            Consumer = options.Consumer with
+            {
+                AllowAutoCreateTopics = false,
+                MetadataMaxAge = TopicCheckInterval,
+                OnPositionLost = (_, position, next) =>
+                {
+                    if (next < position)
+                        OnTruncated();
+                },
+            },
         };
         _writes = new WriteProgress(environment.Time);
         _listener = listener;
@@ -61,6 +74,9 @@ public sealed class KafkaLog
 
     /// <inheritdoc cref="TopicChanges.Loss"/>
     internal string? Loss => _reader?.Changes.Loss;
+
+    /// <summary>Completes with the topic's name if the topic loses records that were read or written, as in a restore. The log is unusable then.</summary>
+    internal Task<string> Truncated => _truncated.Task;
 
     /// <summary>
     /// Creates the topic if it is missing, and reads it up to the first open transaction. Call <see cref="StopAsync()"/> even if this fails.
@@ -83,6 +99,9 @@ public sealed class KafkaLog
             throw new ConnectException($"The topic '{topic}', named by {_options.TopicSetting}, cannot be read: {error.Message}", error);
         }
 
+        _watch = new TruncationWatch(topic, _reader, _admin, OnTruncated, _environment.Time);
+        _watching = _watch.RunAsync(_stopping.Token);
+
         // An open transaction may be this worker's own, from before a crash. Only the started worker can abort it before it times out.
         await _reader.ReadAvailableAsync(cancellationToken);
     }
@@ -99,8 +118,7 @@ public sealed class KafkaLog
     /// open then, and for offline partitions and brokers, so the caller must bound it with the token.
     /// </summary>
     /// <exception cref="ConnectException">Reading failed with an error that is not retriable, or the log is not running.</exception>
-    public Task ReadToEndAsync(CancellationToken cancellationToken) =>
-        _reader?.ReadToEndAsync(cancellationToken) ?? Task.FromException(new ConnectException($"The log of topic {_options.Topic.Name} has not started."));
+    public Task ReadToEndAsync(CancellationToken cancellationToken) => _reader?.ReadToEndAsync(cancellationToken) ?? Task.FromException(NotStarted());
 
     /// <summary>Stops reading and closes the clients. Pending writes fail after five seconds.</summary>
     public Task StopAsync() => StopAsync(CloseTimeout);
@@ -115,6 +133,8 @@ public sealed class KafkaLog
             _isStopped = true;
         }
 
+        await _stopping.CancelLaterAsync();
+        await _watching;
         await _discarding.Ended();
         if (_reader is not null)
             await _reader.DisposeAsync();
@@ -142,12 +162,18 @@ public sealed class KafkaLog
     internal async Task<long> AppendAsync(byte[] key, byte[]? value, CancellationToken cancellationToken)
     {
         OneThread.LeaveCallersContext();
-        var producer = _producer ?? throw new ConnectException($"The log of topic {_options.Topic.Name} has not started.");
+        var producer = _producer ?? throw NotStarted();
         RequireWritable();
         var delivery = producer.ProduceAsync(CreateRecord(key, value), cancellationToken).Joined().WaitAsync(cancellationToken);
         await TrackWriteAsync(delivery, isDiscarded: () => producer != _producer);
-        return (await delivery).Offset;
+        var report = await delivery;
+        _watch?.OnWritten(report.TopicPartition, report.Offset);
+        return report.Offset;
     }
+
+    /// <inheritdoc cref="TruncationWatch.VerifyAsync"/>
+    internal Task VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
+        _watch?.VerifyAsync(keys, cancellationToken) ?? Task.FromException(NotStarted());
 
     /// <summary>Awaits a write, and reports it as a <see cref="Problem"/> while no write succeeds.</summary>
     /// <param name="write">The write.</param>
@@ -192,6 +218,15 @@ public sealed class KafkaLog
         await producer.CloseAsync(TimeSpan.Zero);
         await earlier.Ended();
     }
+
+    private void OnTruncated()
+    {
+        _reader!.Changes.OnTruncated();
+        if (_reader.Changes.IsTruncated)
+            _truncated.TrySetResult(_options.Topic.Name);
+    }
+
+    private ConnectException NotStarted() => new($"The log of topic {_options.Topic.Name} has not started.");
 
     private Producer<byte[]?, byte[]?> CreateProducer() => new(_options.Producer, Serializers.ByteArray, Serializers.ByteArray, _environment);
 }

@@ -18,6 +18,9 @@ public sealed class KafkaOffsetStore : IOffsetStore
     /// <inheritdoc cref="KafkaLog.Problem"/>
     internal string? Problem => _log.Problem;
 
+    /// <inheritdoc cref="KafkaLog.Truncated"/>
+    internal Task<string> Truncated => _log.Truncated;
+
     /// <inheritdoc/>
     string? IOffsetStore.Loss => _log.Loss;
 
@@ -47,6 +50,9 @@ public sealed class KafkaOffsetStore : IOffsetStore
 
     /// <inheritdoc/>
     Task IOffsetStore.DiscardPendingAsync() => _log.DiscardPendingAsync();
+
+    /// <inheritdoc/>
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) => _log.VerifyAsync(keys, cancellationToken);
 
     private void OnRecord(byte[]? key, byte[]? value, long offset)
     {

@@ -11,7 +11,8 @@ namespace Barnabas.Connect.Stores;
 
 /// <summary>
 /// Statuses in the topic <c>status.storage.topic</c>, in Kafka Connect's records: <c>status-connector-N</c>, <c>status-task-N-0</c>,
-/// <c>status-topic-T:connector-N</c>. A change is visible on this worker at once, and is written in the background.
+/// <c>status-topic-T:connector-N</c>. The topic also has the <see cref="LossRecord"/>s. A change is visible on this worker at once, and is written in the
+/// background.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KafkaStatusStore : IStatusStore
@@ -46,6 +47,9 @@ public sealed class KafkaStatusStore : IStatusStore
 
     /// <inheritdoc cref="KafkaLog.Problem"/>
     internal string? Problem => _log.Problem;
+
+    /// <inheritdoc cref="KafkaLog.Truncated"/>
+    internal Task<string> Truncated => _log.Truncated;
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => _log.StartAsync(cancellationToken);
@@ -93,6 +97,16 @@ public sealed class KafkaStatusStore : IStatusStore
     {
         await _writer.DisposeAsync();
         await _log.StopAsync(TimeSpan.Zero);
+    }
+
+    /// <inheritdoc/>
+    IReadOnlyDictionary<string, LossRecord> IStatusStore.Losses => ((IStatusStore)_read).Losses;
+
+    /// <inheritdoc/>
+    Task IStatusStore.PutLossAsync(string key, LossRecord? record)
+    {
+        _writer.Put(key, record?.Serialize(), () => _read.PutLoss(key, record));
+        return _writer.FlushAsync(key);
     }
 
     private static string TopicKey(string connector, string topic) => $"{TopicPrefix}{topic}{TopicSeparator}{connector}";
@@ -147,6 +161,13 @@ public sealed class KafkaStatusStore : IStatusStore
         var key = Encoding.UTF8.GetString(keyBytes);
         try
         {
+            if (key.StartsWith(LossRecord.KeyPrefix, StringComparison.Ordinal))
+            {
+                var record = valueBytes is null ? null : LossRecord.Parse(valueBytes);
+                _writer.OnRead(key, offset, () => _read.PutLoss(key, record));
+                return;
+            }
+
             var parsed = _reader.ToConnectData(_topic, ConnectHeaders.Empty, valueBytes).Value;
             var value = parsed is null ? null : parsed as IReadOnlyDictionary<object, object?> ?? throw new DataException("the value is not a JSON object");
             if (ChangeOf(key, value) is { } apply)

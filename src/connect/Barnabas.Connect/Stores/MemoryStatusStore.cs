@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
+using System.Text;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Stores;
@@ -11,9 +12,20 @@ public sealed class MemoryStatusStore : IStatusStore
     private readonly ConcurrentDictionary<string, Status> _connectors = new();
     private readonly ConcurrentDictionary<ConnectorTaskId, Status> _tasks = new();
     private readonly ConcurrentDictionary<(string Connector, string Topic), byte> _topics = new();
+    private readonly ConcurrentDictionary<string, LossRecord> _losses = new();
+
+    /// <summary>Keeps the lost record counts across restarts; null to keep them only in memory.</summary>
+    internal FileOffsetStore? LossFile { get; init; }
 
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    IReadOnlyDictionary<string, LossRecord> IStatusStore.Losses => _losses;
+
+    /// <inheritdoc/>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        foreach (var (key, value) in LossFile is null ? [] : await LossFile.GetAllAsync(cancellationToken))
+            PutLoss(Encoding.UTF8.GetString(key), LossRecord.Parse(value!));
+    }
 
     /// <inheritdoc/>
     public void Put(string connector, Status status)
@@ -69,6 +81,21 @@ public sealed class MemoryStatusStore : IStatusStore
 
     /// <inheritdoc/>
     public Task StopAsync() => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    Task IStatusStore.PutLossAsync(string key, LossRecord? record)
+    {
+        PutLoss(key, record);
+        return LossFile?.SetAsync([new(Encoding.UTF8.GetBytes(key), record?.Serialize())], CancellationToken.None) ?? Task.CompletedTask;
+    }
+
+    internal void PutLoss(string key, LossRecord? record)
+    {
+        if (record is null)
+            _losses.TryRemove(key, out _);
+        else
+            _losses[key] = record;
+    }
 
     internal bool HasTopic(string connector, string topic) => _topics.ContainsKey((connector, topic));
 

@@ -62,6 +62,13 @@ internal sealed class StatusWriter(KafkaLog log, string topic, ClientEnvironment
         return Task.WhenAll(writing).WaitAsync(cancellationToken);
     }
 
+    /// <summary>Waits until one key is written.</summary>
+    public Task FlushAsync(string key)
+    {
+        lock (_gate)
+            return _entries.GetValueOrDefault(key)?.Writing?.Task.Joined() ?? Task.CompletedTask;
+    }
+
     public async ValueTask DisposeAsync()
     {
         using var timeout = new CancellationTokenSource(KafkaLog.CloseTimeout, environment.Time);

@@ -340,6 +340,13 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
         Records.Settle(RecordOutcome.Skipped);
     }
 
+    private void CountDiscarded(string reason)
+    {
+        Records.Explain(reason);
+        Records.Read(1);
+        Records.Discard();
+    }
+
     private SourceTaskContext CreateContext()
     {
         var context = new SourceTaskContext
@@ -355,6 +362,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
             Skip = CountSkipped,
+            Discard = CountDiscarded,
             IsPauseRequested = () => IsPaused,
             Truncations = _truncations,
             ReportsProgress = ReportProgress,

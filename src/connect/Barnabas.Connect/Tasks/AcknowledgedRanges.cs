@@ -10,12 +10,15 @@ namespace Barnabas.Connect.Tasks;
 /// partition's next owner does not write them again. Immutable.
 /// </summary>
 /// <param name="ranges">Ascending, disjoint ranges whose end is exclusive.</param>
-internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges)
+/// <param name="epoch">The highest leader epoch of their records; -1 if unknown.</param>
+internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges, int epoch)
 {
+    private const string EpochPrefix = "epoch=";
+
     // Below the default of offset.metadata.max.bytes. The records of further ranges are delivered again.
     private const int MaxMetadataLength = 3000;
 
-    public static AcknowledgedRanges None { get; } = new([]);
+    public static AcknowledgedRanges None { get; } = new([], -1);
 
     public bool IsEmpty => ranges.Count == 0;
 
@@ -25,25 +28,35 @@ internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges)
         var prefix = PrefixOf(committed.Offset, topicId);
         if (!committed.Metadata.StartsWith(prefix, StringComparison.Ordinal))
             return None;
-        var (parsed, position) = (new List<(long Start, long End)>(), committed.Offset);
+        var (parsed, position, parsedEpoch) = (new List<(long Start, long End)>(), committed.Offset, -1);
         foreach (var range in ReplicaNotes.Strip(committed.Metadata)[prefix.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
+            if (range.StartsWith(EpochPrefix, StringComparison.Ordinal) && TryParse(range[EpochPrefix.Length..], out var number))
+            {
+                parsedEpoch = (int)number;
+                continue;
+            }
+
             if (range.Split('+') is not [var first, var second] || !TryParse(first, out var gap) || !TryParse(second, out var length))
                 return None;
             parsed.Add((position + gap, position += gap + length));
         }
 
-        return new(parsed);
+        return new(parsed, parsedEpoch);
 
         static bool TryParse(string text, out long number) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
 
     public bool Contains(long offset) => ranges is [.., var last] && offset < last.End && ranges.Exists(range => offset >= range.Start && offset < range.End);
 
+    /// <summary>Whether a record proves that the log was truncated before the end of the ranges, so that other records have their offsets.</summary>
+    public bool AreReplacedBy(long offset, int leaderEpoch) => epoch >= 0 && leaderEpoch > epoch && ranges is [.., var last] && offset < last.End;
+
     /// <summary>Returns the ranges after a put.</summary>
     /// <param name="remaining">The ascending offsets of the polled records that the sink has not acknowledged.</param>
     /// <param name="next">The offset after the last polled record.</param>
-    public AcknowledgedRanges After(IEnumerable<long> remaining, long next)
+    /// <param name="leaderEpoch">The leader epoch of that record.</param>
+    public AcknowledgedRanges After(IEnumerable<long> remaining, long next, int leaderEpoch)
     {
         List<(long Start, long End)> result = [];
         long? start = null;
@@ -54,7 +67,8 @@ internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges)
             start = offset + 1;
         }
 
-        return new([.. result, .. ranges.Where(range => range.End > next).Select(range => (Math.Max(range.Start, next), range.End))]);
+        List<(long Start, long End)> later = [.. ranges.Where(range => range.End > next).Select(range => (Math.Max(range.Start, next), range.End))];
+        return new([.. result, .. later], later.Count > 0 ? epoch : leaderEpoch);
     }
 
     /// <summary>Formats the ranges after an offset, each as the distance from its predecessor and its length; empty if there are none.</summary>
@@ -70,7 +84,7 @@ internal sealed class AcknowledgedRanges(List<(long Start, long End)> ranges)
             position = end;
         }
 
-        return text.ToString();
+        return (epoch < 0 ? text : text.Append(CultureInfo.InvariantCulture, $" {EpochPrefix}{epoch}")).ToString();
     }
 
     private static string PrefixOf(long offset, Uuid topicId) => string.Create(CultureInfo.InvariantCulture, $"acknowledged {topicId}@{offset}:");

@@ -191,7 +191,7 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
             _uncommitted.DeadLetters++;
         else
-            Records.Settle(RecordOutcome.Skipped);
+            Records.Discard();
     }
 
     // An open transaction would block read_committed consumers until it times out. Only the connector can end one whose boundaries it defines.

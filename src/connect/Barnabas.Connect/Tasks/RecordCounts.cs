@@ -32,6 +32,9 @@ public sealed record RecordCounts
     /// <summary>The event that the buffered records wait for; null if there are none.</summary>
     public string? BufferWaitsFor { get; init; }
 
+    /// <summary>The part of <see cref="Skipped"/> that the connector has dropped on purpose, such as tombstones.</summary>
+    internal long Ignored { get; init; }
+
     /// <summary>Parses the result of <see cref="ToFields"/> from a status record.</summary>
     internal static RecordCounts Parse(IReadOnlyDictionary<object, object?> fields)
     {
@@ -41,6 +44,7 @@ public sealed record RecordCounts
             Filtered = Number("filtered"),
             DeadLettered = Number("dead_lettered"),
             Skipped = Number("skipped"),
+            Ignored = Number("ignored"),
             Buffered = Number("buffered"),
             LastSkipReason = Text("last_skip_reason"),
             LastSkipAt = DateTimeOffset.TryParse(Text("last_skip_at"), CultureInfo.InvariantCulture, out var time) ? time : null,
@@ -66,5 +70,7 @@ public sealed record RecordCounts
             yield return ("last_skip_at", Waiting.Format(time));
         if (BufferWaitsFor is not null)
             yield return ("buffer_waits_for", BufferWaitsFor);
+        if (Ignored > 0)
+            yield return ("ignored", Ignored);
     }
 }

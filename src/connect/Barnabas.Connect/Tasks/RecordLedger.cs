@@ -9,7 +9,12 @@ internal enum RecordOutcome
     Delivered,
     Filtered,
     DeadLettered,
+
+    /// <summary>The connector has dropped the record on purpose.</summary>
     Skipped,
+
+    /// <summary>The record is lost. A status counts it as skipped too.</summary>
+    Discarded,
 }
 
 /// <summary>
@@ -20,7 +25,9 @@ internal sealed class RecordLedger(TimeProvider time)
 {
     private const int MaxReasonLength = 1000;
 
-    private readonly long[] _outcomes = new long[4];
+    private readonly long[] _outcomes = new long[5];
+    private readonly Lock _gate = new();
+    private LostRecords? _lost;
     private long _read;
     private volatile Skip? _lastSkip;
     private volatile string? _bufferWaitsFor;
@@ -42,7 +49,33 @@ internal sealed class RecordLedger(TimeProvider time)
     /// <summary>Sets the reason for the latest skipped or dead-lettered record.</summary>
     public void Explain(string reason) => _lastSkip = new Skip(reason, time.GetUtcNow());
 
+    /// <summary>Settles a bad record of a source that no dead letter topic has stored, after <see cref="Explain"/>.</summary>
+    public void Discard()
+    {
+        Settle(RecordOutcome.Discarded);
+        Lose(1, _lastSkip!.Reason);
+    }
+
+    /// <summary>Adds to the losses that are not stored yet.</summary>
+    public void Lose(long count, string reason)
+    {
+        lock (_gate)
+            _lost = new((_lost?.Count ?? 0) + count, reason, time.GetUtcNow());
+    }
+
+    /// <summary>Removes and returns the losses that are not stored yet; null if there are none.</summary>
+    public LostRecords? TakeLost()
+    {
+        LostRecords? lost;
+        lock (_gate)
+            (lost, _lost) = (_lost, null);
+        return lost is null ? null : lost with { LastReason = Display(lost.LastReason)! };
+    }
+
     public void BufferWaitsFor(string condition) => _bufferWaitsFor = condition;
+
+    /// <summary>The number of records that have an outcome.</summary>
+    public long CountSettled() => _outcomes.Sum();
 
     public void Close() => _isClosed = true;
 
@@ -50,7 +83,8 @@ internal sealed class RecordLedger(TimeProvider time)
     {
         // The outcomes are read first, so that they never exceed the records that were read.
         var (delivered, filtered) = (CountOf(RecordOutcome.Delivered), CountOf(RecordOutcome.Filtered));
-        var (deadLettered, skipped) = (CountOf(RecordOutcome.DeadLettered), CountOf(RecordOutcome.Skipped));
+        var (deadLettered, ignored) = (CountOf(RecordOutcome.DeadLettered), CountOf(RecordOutcome.Skipped));
+        var skipped = ignored + CountOf(RecordOutcome.Discarded);
         var buffered = _isClosed ? 0 : Volatile.Read(ref _read) - delivered - filtered - deadLettered - skipped;
         var skip = _lastSkip;
         return new RecordCounts
@@ -59,6 +93,7 @@ internal sealed class RecordLedger(TimeProvider time)
             Filtered = filtered,
             DeadLettered = deadLettered,
             Skipped = skipped,
+            Ignored = ignored,
             Buffered = buffered,
             LastSkipReason = Display(skip?.Reason),
             LastSkipAt = skip?.Time,
@@ -72,17 +107,17 @@ internal sealed class RecordLedger(TimeProvider time)
             "task_records",
             () =>
                 [
-                    Measure(RecordOutcome.Delivered, "delivered"),
-                    Measure(RecordOutcome.Filtered, "filtered"),
-                    Measure(RecordOutcome.DeadLettered, "dead_lettered"),
-                    Measure(RecordOutcome.Skipped, "skipped"),
+                    Measure(CountOf(RecordOutcome.Delivered), "delivered"),
+                    Measure(CountOf(RecordOutcome.Filtered), "filtered"),
+                    Measure(CountOf(RecordOutcome.DeadLettered), "dead_lettered"),
+                    Measure(CountOf(RecordOutcome.Skipped) + CountOf(RecordOutcome.Discarded), "skipped"),
                 ],
             description: "The task's records by outcome."
         );
         meter.CreateObservableGauge("task_records_buffered", () => Snapshot().Buffered, description: "The task's records that have no outcome yet.");
         meter.CreateObservableGauge("task_records_read", () => Snapshot().Read, description: "The task's records that have an outcome or are buffered.");
 
-        Measurement<long> Measure(RecordOutcome outcome, string name) => new(CountOf(outcome), new KeyValuePair<string, object?>("outcome", name));
+        static Measurement<long> Measure(long count, string name) => new(count, new KeyValuePair<string, object?>("outcome", name));
     }
 
     private long CountOf(RecordOutcome outcome) => Volatile.Read(ref _outcomes[(int)outcome]);

@@ -36,6 +36,14 @@ internal sealed class SinkBatch
         Records = IsEmpty ? [] : [.. Records.Where(record => !removed.Contains(new TopicPartition(record.OriginalTopic, record.OriginalPartition)))];
     }
 
+    /// <summary>Removes and returns the records of a partition from an offset on. Does not modify the list that the sink has received.</summary>
+    public List<SinkRecord> RemoveFrom(TopicPartition partition, long offset)
+    {
+        var parts = Records.ToLookup(record => record.Offset >= offset && new TopicPartition(record.OriginalTopic, record.OriginalPartition) == partition);
+        Records = [.. parts[false]];
+        return [.. parts[true]];
+    }
+
     public void Clear()
     {
         _next.Clear();

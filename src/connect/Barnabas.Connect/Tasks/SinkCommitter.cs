@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Connect.Errors;
@@ -10,7 +11,8 @@ namespace Barnabas.Connect.Tasks;
 
 /// <summary>
 /// Commits a sink task's durable offsets to its consumer group, one commit at a time. A periodic commit that is slow continues in the background, so that
-/// an unavailable coordinator does not stop the delivery of records. Used by the task's loop.
+/// an unavailable coordinator does not stop the delivery of records. Each commit first checks that the group still has the previous one, because a restored
+/// cluster can accept an offset that is ahead of its log. Used by the task's loop.
 /// </summary>
 /// <param name="task">The task's id.</param>
 /// <param name="setup">The task's consumer and timeouts.</param>
@@ -33,6 +35,11 @@ internal sealed class SinkCommitter(
     private static readonly TimeSpan ForegroundWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(1);
 
+    // Shorter than any restore. It spares a sink that confirms its assignment in every put a second request.
+    private static readonly TimeSpan CheckLifetime = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<TopicPartition, OffsetAndMetadata> _restored = [];
+    private long? _checkedAt;
     private Commit? _inFlight;
     private bool _isRequested;
     private long? _failedAt;
@@ -77,6 +84,26 @@ internal sealed class SinkCommitter(
         offsets.MarkCommitted(durable);
     }
 
+    /// <summary>Checks the group's offsets now, for <see cref="TakeRestored"/>. If that fails, the next commit repeats the check.</summary>
+    public async Task CheckGroupAsync(CancellationToken cancellationToken)
+    {
+        await CancelAsync();
+        await FindRestoredAsync(offsets.MinCommitted(), setup.FlushTimeout, cancellationToken).Ended();
+    }
+
+    /// <summary>
+    /// Removes and returns the group's offsets that are lower than this task has committed them, or null. The task must continue from those offsets.
+    /// </summary>
+    public Dictionary<TopicPartition, OffsetAndMetadata>? TakeRestored()
+    {
+        if (_inFlight is not null || _restored.IsEmpty)
+            return null;
+        var expected = offsets.MinCommitted();
+        var restored = _restored.Where(pair => pair.Value.Offset < expected.GetValueOrDefault(pair.Key)).ToDictionary();
+        _restored.Clear();
+        return restored.Count == 0 ? null : restored;
+    }
+
     /// <summary>Ends the commit in flight. Otherwise one of its retries could overwrite the offsets of a partition's next owner.</summary>
     public async Task CancelAsync()
     {
@@ -106,6 +133,11 @@ internal sealed class SinkCommitter(
         {
             // The offsets of a deleted topic would skip records of a new topic with the same name. They remain due, in case the broker's metadata lags.
             var topicIds = uncommitted.Keys.ToDictionary(partition => partition, offsets.TopicIdOf);
+            offsets.OnCommitting(uncommitted);
+            if (_checkedAt is not { } checkedAt || time.GetElapsedTime(checkedAt) >= CheckLifetime)
+                await FindRestoredAsync(offsets.MinCommitted(), timeout, token);
+            foreach (var partition in _restored.Keys)
+                uncommitted.Remove(partition);
             foreach (var partition in await setup.Consumer.CommitToTopicsAsync(await truncations.AddNotesAsync(uncommitted, token), topicIds, timeout, token))
                 uncommitted.Remove(partition);
             return null;
@@ -114,6 +146,19 @@ internal sealed class SinkCommitter(
         {
             return error;
         }
+    }
+
+    private async Task FindRestoredAsync(Dictionary<TopicPartition, long> expected, TimeSpan? timeout, CancellationToken token)
+    {
+        if (expected.Count == 0)
+            return;
+        foreach (var (partition, stored) in await setup.Consumer.CommittedAsync(expected.Keys, timeout, token))
+        {
+            if (stored?.Offset < expected[partition])
+                _restored[partition] = stored!;
+        }
+
+        _checkedAt = time.GetTimestamp();
     }
 
     private async Task FinishAsync()

@@ -17,6 +17,16 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
     /// <summary>The event that the sink's own buffer waits for, or null if the sink has not named one.</summary>
     public string? BufferCondition => _bufferCondition;
 
+    /// <summary>Whether any lost records wait for <see cref="CountLossesBefore"/>.</summary>
+    public bool HasPendingLosses
+    {
+        get
+        {
+            lock (_gate)
+                return _partitions.Values.Any(state => !state.Losses.IsEmpty);
+        }
+    }
+
     public void Read(List<ConsumeResult<byte[]?, byte[]?>> polled)
     {
         lock (_gate)
@@ -26,13 +36,14 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
             foreach (var result in polled)
             {
                 if (last.State is null || result.TopicPartition != last.Id)
-                    last = (result.TopicPartition, _partitions.GetValueOrDefault(result.TopicPartition) ?? (_partitions[result.TopicPartition] = new()));
+                    last = (result.TopicPartition, StateOf(result.TopicPartition));
 
                 // The log was truncated or re-created. The sink has the earlier records, but no pre-commit will cover them.
                 if (result.Offset < last.State.Buffered.End)
                 {
                     records.Settle(RecordOutcome.Delivered, last.State.Buffered.RemoveFrom(0));
                     last.State.Accepted = 0;
+                    CountLossesBefore(last.Id, long.MaxValue);
                 }
                 last.State.Buffered.Add(result.Offset);
             }
@@ -79,6 +90,35 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
         records.Settle(RecordOutcome.Skipped);
     }
 
+    public void Discard(SinkRecord record, string reason)
+    {
+        var partition = new TopicPartition(record.OriginalTopic, record.OriginalPartition);
+        if (!Remove(partition, record.Offset))
+            return;
+        records.Explain(reason);
+        records.Settle(RecordOutcome.Discarded);
+        Lose(partition, record.Offset + 1, 1, reason);
+    }
+
+    /// <summary>Records that a number of records before an offset are lost.</summary>
+    public void Lose(TopicPartition partition, long end, long count, string reason)
+    {
+        lock (_gate)
+            StateOf(partition).Losses.Add(end, count, reason);
+    }
+
+    /// <summary>Counts the lost records before an offset that the task will not read again. Returns whether there were any.</summary>
+    public bool CountLossesBefore(TopicPartition partition, long offset)
+    {
+        lock (_gate)
+        {
+            if (_partitions.GetValueOrDefault(partition)?.Losses.TakeBefore(offset) is not var (count, reason))
+                return false;
+            records.Lose(count, reason);
+            return true;
+        }
+    }
+
     public void DeliverBefore(TopicPartition partition, long offset)
     {
         lock (_gate)
@@ -101,8 +141,10 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
     {
         lock (_gate)
         {
-            if (_partitions.TryGetValue(partition, out var state))
-                records.Release(state.Buffered.RemoveFrom(state.Accepted = Math.Min(state.Accepted, offset)));
+            if (!_partitions.TryGetValue(partition, out var state))
+                return;
+            records.Release(state.Buffered.RemoveFrom(state.Accepted = Math.Min(state.Accepted, offset)));
+            state.Losses.RemoveFrom(offset);
         }
     }
 
@@ -119,6 +161,8 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
         }
     }
 
+    private Partition StateOf(TopicPartition partition) => _partitions.GetValueOrDefault(partition) ?? (_partitions[partition] = new());
+
     private bool Remove(TopicPartition partition, long offset)
     {
         lock (_gate)
@@ -128,6 +172,8 @@ internal sealed class SinkLedger(RecordLedger records) : ISinkLedger
     private sealed class Partition
     {
         public OffsetSet Buffered { get; } = new();
+
+        public PendingLosses Losses { get; } = new();
 
         public long Accepted { get; set; }
     }

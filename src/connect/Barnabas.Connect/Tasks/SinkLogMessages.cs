@@ -12,6 +12,9 @@ internal static partial class SinkLogMessages
     )]
     public static partial void SinkCommitFailed(ILogger logger, ConnectorTaskId task, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: {Reason}")]
+    public static partial void LogChanged(ILogger logger, ConnectorTaskId task, string reason);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Task {Task} uses cached topic IDs, because its metadata refresh did not finish: {Reason}")]
     public static partial void MetadataNotRefreshed(ILogger logger, ConnectorTaskId task, string reason);
 

@@ -56,8 +56,29 @@ internal sealed class SinkOffsets
     public bool IsAcknowledged(TopicPartition partition, long offset) => _partitions[partition].Acknowledged.Contains(offset);
 
     /// <summary>Records that all polled records of a partition are durable, except those with the remaining offsets.</summary>
-    public void Acknowledge(TopicPartition partition, IEnumerable<long> remaining, long next) =>
-        _partitions[partition].Acknowledged = _partitions[partition].Acknowledged.After(remaining, next);
+    public void Acknowledge(TopicPartition partition, IEnumerable<long> remaining, long next)
+    {
+        var progress = _partitions[partition];
+        progress.Acknowledged = progress.Acknowledged.After(remaining, next, progress.EpochBefore(next));
+    }
+
+    /// <summary>Whether a pre-commit could change what is committed.</summary>
+    public bool HasWork() =>
+        _partitions.Values.Any(progress =>
+            progress.Accepted != progress.Durable?.Offset
+            || !progress.Acknowledged.IsEmpty
+            || progress is { Durable: not null, IsCommitted: false, IsCommitDue: false }
+        );
+
+    /// <summary>Accepts the offsets up to the consumer's position, which have no record to put: transaction markers, aborted and deleted records.</summary>
+    public void SkipTo(TopicPartition partition, OffsetAndMetadata position)
+    {
+        var progress = _partitions[partition];
+        if (!(progress.Accepted < position.Offset))
+            return;
+        progress.Accepted = position.Offset;
+        progress.AddEpoch(position.Offset - 1, position.LeaderEpoch);
+    }
 
     /// <summary>Sets the starting position of each partition that has none yet, if the consumer knows it.</summary>
     public void FindStarts(Func<TopicPartition, OffsetAndMetadata?> positionOf)
@@ -75,6 +96,8 @@ internal sealed class SinkOffsets
         var progress = _partitions[partition];
 
         // The consumer moves backwards without a seek if the log was truncated, or a topic without an ID was re-created.
+        if (progress.Acknowledged.AreReplacedBy(offset, leaderEpoch))
+            progress.Acknowledged = AcknowledgedRanges.None;
         if (progress.Accepted is null || offset < progress.RewindOffset)
             progress.Start(new OffsetAndMetadata(offset, leaderEpoch));
         progress.AddEpoch(offset, leaderEpoch);
@@ -130,6 +153,30 @@ internal sealed class SinkOffsets
         return null;
     }
 
+    /// <summary>Makes a partition's durable offset due even if it is the starting position.</summary>
+    public void CommitStart(TopicPartition partition)
+    {
+        if (_partitions[partition] is { Durable: not null, IsCommitted: false } progress)
+            progress.IsCommitDue = true;
+    }
+
+    /// <summary>Forgets the acknowledged offsets of a partition whose log was truncated.</summary>
+    public void OnTruncated(TopicPartition partition) => _partitions[partition].Acknowledged = AcknowledgedRanges.None;
+
+    /// <summary>Records that a commit is sent. It may be applied even if it fails.</summary>
+    public void OnCommitting(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
+    {
+        foreach (var (partition, offset) in offsets)
+        {
+            if (_partitions[partition] is var progress && offset.Offset < progress.MinCommitted)
+                progress.MinCommitted = offset.Offset;
+        }
+    }
+
+    /// <summary>The lowest offset that the group can have for each partition that this task has committed, unless the cluster has lost commits.</summary>
+    public Dictionary<TopicPartition, long> MinCommitted() =>
+        _partitions.Where(pair => pair.Value.MinCommitted > 0).ToDictionary(pair => pair.Key, pair => pair.Value.MinCommitted);
+
     /// <summary>Discards all progress that is not durable, and returns the positions from which to consume again.</summary>
     public Dictionary<TopicPartition, OffsetAndMetadata> Rewind()
     {
@@ -159,9 +206,12 @@ internal sealed class SinkOffsets
     {
         foreach (var (partition, offset) in offsets)
         {
-            if (!_partitions.TryGetValue(partition, out var progress) || progress.Durable != offset)
+            if (!_partitions.TryGetValue(partition, out var progress))
                 continue;
-            (progress.IsCommitDue, progress.IsCommitted) = (false, true);
+            if (offset.Offset <= progress.Durable?.Offset)
+                progress.MinCommitted = offset.Offset;
+            if (progress.Durable == offset)
+                (progress.IsCommitDue, progress.IsCommitted) = (false, true);
         }
     }
 
@@ -188,6 +238,8 @@ internal sealed class SinkOffsets
 
         public AcknowledgedRanges Acknowledged { get; set; } = AcknowledgedRanges.None;
 
+        public long MinCommitted { get; set; }
+
         public bool IsCommitDue { get; set; }
 
         public bool IsCommitted { get; set; }
@@ -196,7 +248,7 @@ internal sealed class SinkOffsets
         public void Discard()
         {
             OffsetsOfDeletedTopic = [.. new[] { Accepted, Durable?.Offset }.Where(offset => offset > 0)];
-            (Accepted, Durable, IsCommitDue, IsCommitted) = (null, null, true, false);
+            (Accepted, Durable, IsCommitDue, IsCommitted, MinCommitted) = (null, null, true, false, 0);
             Acknowledged = AcknowledgedRanges.None;
         }
 

@@ -47,8 +47,32 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
     /// <summary>Records the first record of a consecutive run of polled records that share a partition and a leader epoch.</summary>
     public void Consumed(TopicPartition partition, long offset, int leaderEpoch)
     {
+        var topicId = offsets.TopicIdOf(partition);
         offsets.SetTopicId(partition, consumer.FetchedTopicId(partition));
+        if (batch.Next.TryGetValue(partition, out var next))
+        {
+            if (topicId != Uuid.Zero && topicId != offsets.TopicIdOf(partition))
+                DiscardReplaced(partition, 0);
+            else if (offset < next)
+                DiscardReplaced(partition, offset);
+        }
+
         offsets.Consumed(partition, offset, leaderEpoch);
+    }
+
+    /// <summary>
+    /// Lets the next commit pass the offsets that have no record for the sink. Otherwise they would remain as lag, and count as lost once they are deleted.
+    /// Call it only between polls.
+    /// </summary>
+    public void SkipEmptyOffsets()
+    {
+        ApplySeeks();
+        FindStarts();
+        foreach (var partition in offsets.Partitions)
+        {
+            if (!batch.Next.ContainsKey(partition) && consumer.KnownPositionAndEpoch(partition) is { } position)
+                offsets.SkipTo(partition, position);
+        }
     }
 
     /// <summary>Finds the starting positions of the partitions that have had no records since they were opened or their topic was re-created.</summary>
@@ -148,5 +172,14 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
         }
 
         batch.Clear();
+    }
+
+    // A sink that reads ahead would get two records with one offset, and acknowledging one would skip the other.
+    private void DiscardReplaced(TopicPartition partition, long offset)
+    {
+        offsets.OnTruncated(partition);
+        foreach (var record in batch.RemoveFrom(partition, offset))
+            ledger.Discard(record, $"The log of {partition} was truncated or re-created while its records waited for the sink.");
+        ledger.CountLossesBefore(partition, long.MaxValue);
     }
 }

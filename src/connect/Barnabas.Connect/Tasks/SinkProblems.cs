@@ -1,10 +1,12 @@
+using Barnabas.Client;
 using Barnabas.Connect.ErrorHandling;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
 /// Reports in a sink task's status the problems that the stall watchdog cannot see, because the loop keeps running: retried puts, failed flushes and
-/// commits, and a consumer that cannot reach Kafka. Used by the task's loop.
+/// commits, a consumer that cannot reach Kafka, and an open transaction that blocks it. Used by the task's loop.
 /// </summary>
 internal sealed class SinkProblems : IDisposable
 {
@@ -12,6 +14,9 @@ internal sealed class SinkProblems : IDisposable
 
     // Longer than a leader election or the initial delay of a rebalance.
     private static readonly TimeSpan ConsumerThreshold = TimeSpan.FromSeconds(5);
+
+    // Longer than the transactions of a working producer usually are.
+    private static readonly TimeSpan TransactionThreshold = TimeSpan.FromSeconds(10);
 
     private readonly SinkTaskSetup _setup;
     private readonly WaitReport _waits;
@@ -21,6 +26,8 @@ internal sealed class SinkProblems : IDisposable
     private long? _consumerBlockedSince;
     private string? _consumerProblem;
     private string? _reported;
+    private (TopicPartition Partition, long Offset, long Since)? _transaction;
+    private string? _transactionProblem;
 
     public SinkProblems(SinkTaskSetup setup, WaitReport waits, TimeProvider time)
     {
@@ -45,11 +52,15 @@ internal sealed class SinkProblems : IDisposable
     }
 
     /// <summary>Updates the status. Cheap enough to call after every poll.</summary>
-    public void Update(string? commitProblem)
+    public void Update(string? commitProblem, IReadOnlyCollection<TopicPartition> partitions)
     {
         if (_time.GetElapsedTime(_sampledAt) >= SamplePeriod)
+        {
             SampleConsumer();
-        Report(_consumerProblem ?? (FlushError is null ? commitProblem : $"the task's flush to succeed: {FlushError}"));
+            SampleTransactions(partitions);
+        }
+
+        Report(_consumerProblem ?? (FlushError is null ? commitProblem : $"the task's flush to succeed: {FlushError}") ?? _transactionProblem);
     }
 
     /// <summary>Clears the reports, so that they do not hide a stall while the task closes.</summary>
@@ -67,6 +78,34 @@ internal sealed class SinkProblems : IDisposable
         _consumerBlockedSince = problem is null ? null : _consumerBlockedSince ?? _sampledAt;
         _consumerProblem = _consumerBlockedSince is { } since && _time.GetElapsedTime(since) >= ConsumerThreshold ? problem : null;
     }
+
+    private void SampleTransactions(IReadOnlyCollection<TopicPartition> partitions)
+    {
+        if (_setup.Consumer.Options.IsolationLevel != IsolationLevel.ReadCommitted)
+            return;
+        if (_transaction is var (known, offset, since) && BlockedAt(known) == offset)
+        {
+            if (_time.GetElapsedTime(since) >= TransactionThreshold)
+                _transactionProblem ??= $"an open transaction to end, which blocks {known} at offset {offset}. barnabas explain connector names its producer";
+            return;
+        }
+
+        (_transaction, _transactionProblem) = (null, null);
+        foreach (var partition in partitions)
+        {
+            if (BlockedAt(partition) is { } start)
+                _transaction ??= (partition, start, _sampledAt);
+        }
+    }
+
+    // The watermarks of a paused partition are stale.
+    private long? BlockedAt(TopicPartition partition) =>
+        _setup.Consumer.OffsetsOf(partition) is { LastStableOffset: >= 0 and var stable } offsets
+        && stable < offsets.HighWatermark
+        && stable <= offsets.Position
+        && !_setup.Consumer.Paused.Contains(partition)
+            ? stable
+            : null;
 
     private void Report(string? problem)
     {

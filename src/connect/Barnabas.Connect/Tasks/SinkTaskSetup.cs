@@ -41,6 +41,12 @@ public sealed record SinkTaskSetup
     /// <summary>How often offsets are committed.</summary>
     public required TimeSpan FlushInterval { get; init; }
 
+    /// <summary>Whether <see cref="FlushInterval"/> is the default, which <see cref="FlushSchedule"/> may extend.</summary>
+    internal bool AdaptsFlushInterval { get; init; }
+
+    /// <summary>Receives the positions that <see cref="Consumer"/> could not keep.</summary>
+    internal LostPositions LostPositions { get; init; } = new();
+
     /// <summary>The timeout of one attempt at a periodic commit; null for the consumer's <c>default.api.timeout.ms</c>.</summary>
     internal TimeSpan? FlushTimeout { get; init; }
 }

@@ -15,15 +15,22 @@ internal sealed class SourceOffsetCommitter(
     IOffsetStore store,
     JournalWriter? journal,
     SourceTaskSetup setup,
+    RecordLedger records,
+    Func<Task> storeLosses,
     WaitReport waits,
     TimeProvider time,
     ILogger logger
 )
 {
+    // An idle source's position can advance continuously, as a database's log does. Committing it rarely repeats no record.
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
+
     private readonly Signal _due = new(time);
     private readonly OffsetKeys _keys = new();
     private readonly Dictionary<ByteKey, byte[]?> _unwritten = [];
     private bool _hasUnwritten;
+    private bool _isRequested;
+    private (long Previous, long Last) _settled;
     private volatile bool _hasCommitted;
     private volatile bool _isFailing;
 
@@ -39,19 +46,25 @@ internal sealed class SourceOffsetCommitter(
     /// <summary>Starts a commit before the interval has passed, unless the last one failed. Thread-safe.</summary>
     public void RequestCommit()
     {
-        if (!_isFailing)
-            _due.Set();
+        if (_isFailing)
+            return;
+        Volatile.Write(ref _isRequested, true);
+        _due.Set();
     }
 
     /// <summary>Commits at each interval until the token is cancelled.</summary>
     /// <exception cref="Data.DataException">An offset cannot be serialized.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var committedAt = time.GetTimestamp();
         while (!cancellationToken.IsCancellationRequested)
         {
             await _due.PauseAsync(TimerLimits.Clamp(setup.FlushInterval), cancellationToken);
             if (cancellationToken.IsCancellationRequested)
                 return;
+            if (setup.AdaptsFlushInterval && !HasWork() && time.GetElapsedTime(committedAt) < IdleInterval)
+                continue;
+            committedAt = time.GetTimestamp();
             Collect();
             if (journal is not null)
                 await journal.FlushAsync(cancellationToken);
@@ -76,6 +89,14 @@ internal sealed class SourceOffsetCommitter(
     /// </summary>
     public Task DiscardPendingAsync() => _isCommitUnconfirmed || _isConversionUnconfirmed ? store.DiscardPendingAsync() : Task.CompletedTask;
 
+    // A record is counted shortly before its offset becomes committable, so it causes two commits.
+    private bool HasWork()
+    {
+        var (earlier, settled) = (_settled.Previous, records.CountSettled());
+        _settled = (_settled.Last, settled);
+        return Interlocked.Exchange(ref _isRequested, false) || (!_isFailing && (settled != earlier || batches.OffsetCount >= SubmittedBatches.MaxOffsets / 2));
+    }
+
     // While writes fail, further offsets stay with the batches, whose limit then stops the polling.
     private void Collect()
     {
@@ -92,6 +113,8 @@ internal sealed class SourceOffsetCommitter(
             cancellationToken.ThrowIfCancellationRequested();
             if (_unwritten.Count > 0)
             {
+                await storeLosses();
+                await store.VerifyAsync([.. _unwritten.Keys.Select(key => key.Bytes)], cancellationToken);
                 _isCommitUnconfirmed = true;
                 await SetAsync([.. _unwritten.Select(offset => KeyValuePair.Create(offset.Key.Bytes, offset.Value))]);
                 _isCommitUnconfirmed = false;

@@ -145,7 +145,7 @@ internal sealed class SourceRecordConversion(
         if (WriteDeadLetter is not null)
             await WriteDeadLetter(DeadLetter.Of(RecordOrigin.Of(polled), content), failure);
         else
-            records.Settle(RecordOutcome.Skipped);
+            records.Discard();
     }
 
     // A source may give all records the same headers. Other header converters may depend on the topic, and values other than strings may change.

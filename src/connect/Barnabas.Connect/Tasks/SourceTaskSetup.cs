@@ -50,6 +50,9 @@ public sealed record SourceTaskSetup
     /// <summary>How often offsets are committed.</summary>
     public required TimeSpan FlushInterval { get; init; }
 
+    /// <summary>Whether <see cref="FlushInterval"/> is the default, which the task extends while it is idle.</summary>
+    internal bool AdaptsFlushInterval { get; init; }
+
     /// <summary>The timeout for flushing records and offsets.</summary>
     public required TimeSpan FlushTimeout { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Networking;
 using Barnabas.Connect.Converters;
@@ -39,10 +40,14 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private readonly SinkProblems _problems;
     private readonly PollSize _pollSize;
     private readonly PutRetry _retry;
+    private readonly FlushSchedule _schedule;
     private readonly SinkLedger _ledger;
     private readonly bool _mayBuffer;
     private readonly SinkOffsets _offsets = new();
     private readonly SinkBatch _batch = new();
+
+    // Each is reported once, so that a task with a stale topic ID does not alternate with one that has the new ID.
+    private readonly HashSet<(string Topic, Uuid Id)> _inputs = [];
 
     // Reused, because a new list would be a large object: it would cause full collections, and keep its records alive until the next one.
     private readonly List<ConsumeResult<byte[]?, byte[]?>> _polled = [];
@@ -57,6 +62,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private SinkTaskContext _context = null!;
     private SinkPartitions _partitions = null!;
     private long _preCommittedAt;
+    private bool _isLogTruncated;
 
     // Converters, transforms and dead letters count towards max.poll.interval.ms, as the put does.
     private (int Count, long EndedAt) _lastPoll;
@@ -73,6 +79,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _skipped = new SkippedRecords(id, setup.Errors, Records, time, logger);
         _ledger = new SinkLedger(Records);
         _retry = new PutRetry(time);
+        _schedule = new FlushSchedule(setup.FlushInterval, setup.AdaptsFlushInterval);
         _mayBuffer = task.MayBuffer;
         _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped, _ledger);
         Truncations = new TruncationGuard(id, setup, _ledger, Waits.ReportDifference, logger);
@@ -151,8 +158,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
                 await PutAsync();
             if (_failures.MustWait(Memory.BufferBytes))
                 await AwaitReportsAsync(Stopping);
-            await CommitPeriodicallyAsync(_context.IsCommitRequested || Time.GetElapsedTime(_preCommittedAt) >= _setup.FlushInterval);
-            _problems.Update(_committer.Problem);
+            await CommitPeriodicallyAsync(IsPreCommitDue());
+            _problems.Update(_committer.Problem, _offsets.Partitions);
         }
     }
 
@@ -243,8 +250,18 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _partitions.ApplySeeks();
         _partitions.ApplyPauses();
         var timeout = !_retry.IsPending || isPaused ? MaxPollTime : TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, MinPollTime.Ticks, MaxPollTime.Ticks));
+        timeout = _schedule.Limit(timeout, Time.GetElapsedTime(_preCommittedAt));
         await _setup.Consumer.PollIntoAsync(_polled, Math.Clamp(capacity, 1, _pollSize.Limit), timeout, Stopping);
         _lastPoll = (_polled.Count, Time.GetTimestamp());
+
+        // Before anything can fail, because the consumer's positions are already past the whole poll.
+        if (_polled.Count > 0)
+            TrackOffsets(_polled);
+        ReportLostPositions();
+        if (Interlocked.Exchange(ref _isLogTruncated, false))
+            await _committer.CheckGroupAsync(Stopping);
+        if (_committer.TakeRestored() is { } restored)
+            await ReopenPartitionsAsync(restored);
         if (_polled.Count > 0)
             using (Watch("the converters and transforms to process a record{0}", _problems.DeadLetters))
                 await ConvertAsync(_polled);
@@ -252,10 +269,45 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _partitions.ApplySeeks();
     }
 
+    private void ReportLostPositions()
+    {
+        while (_setup.LostPositions.TryTake(out var lost))
+        {
+            if (!_offsets.Partitions.Contains(lost.Partition))
+                continue;
+            SinkLogMessages.LogChanged(Logger, Id, lost.Reason);
+            _isLogTruncated |= lost.IsTruncation;
+            if (lost.IsTruncation)
+                Records.Lose(0, lost.Reason);
+            else
+                _ledger.Lose(lost.Partition, lost.Next, lost.Next - lost.Position, lost.Reason);
+        }
+    }
+
+    // Like a rebalance, because a sink that keeps its own offsets must compare them with the log again.
+    private async Task ReopenPartitionsAsync(Dictionary<TopicPartition, OffsetAndMetadata> restored)
+    {
+        _polled.RemoveAll(result => restored.ContainsKey(result.TopicPartition));
+        var topicIds = restored.Keys.ToDictionary(partition => partition, _offsets.TopicIdOf);
+        List<TopicPartition> partitions = [.. _offsets.Partitions.Where(restored.ContainsKey)];
+        _failures.Discard(partitions);
+        await ClosePartitionsAsync(partitions);
+        foreach (var partition in partitions)
+        {
+            var stored = restored[partition];
+            var reason =
+                $"The committed offset of {partition} went back to {stored.Offset}, as after a restore, and the sink continues there. "
+                + "The destination can have records that the topic has lost.";
+            SinkLogMessages.LogChanged(Logger, Id, reason);
+            Records.Lose(0, reason);
+            _setup.Consumer.SeekInTopic(partition, stored.Offset, stored.LeaderEpoch, topicIds[partition]);
+        }
+
+        await OpenPartitionsAsync(partitions);
+    }
+
     private async ValueTask ConvertAsync(List<ConsumeResult<byte[]?, byte[]?>> polled)
     {
-        // Before any conversion can fail, because the consumer's positions are already past the whole poll.
-        TrackOffsets(polled);
         if (!_mayBuffer && _offsets.HasAcknowledged())
             polled.RemoveAll(result => _offsets.IsAcknowledged(result.TopicPartition, result.Offset));
         _ledger.Read(polled);
@@ -353,6 +405,15 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             SinkLogMessages.PollsLimited(Logger, Id, count, duration, _pollSize.Limit);
     }
 
+    private bool IsPreCommitDue()
+    {
+        var elapsed = Time.GetElapsedTime(_preCommittedAt);
+        if (!_context.IsCommitRequested && elapsed < _schedule.Interval)
+            return false;
+        _partitions.SkipEmptyOffsets();
+        return _context.IsCommitRequested || _schedule.IsDue(elapsed, _offsets.HasWork() || _ledger.HasPendingLosses);
+    }
+
     private async ValueTask CommitPeriodicallyAsync(bool isDue)
     {
         if (isDue)
@@ -373,6 +434,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             return;
         _partitions.ApplySeeks();
         _partitions.FindStarts();
+        ReportLostPositions();
+        var startedAt = Time.GetTimestamp();
         List<KeyValuePair<TopicPartition, long>> durable;
         try
         {
@@ -383,6 +446,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         {
             SinkLogMessages.FlushFailed(Logger, Id, error.Message.TrimEnd('.'), error);
             _problems.FlushError = error.Message;
+            _schedule.OnFailed();
 
             // A flush covers all partitions, so the retained partitions of a cooperative rebalance are rewound too.
             if (!IsAbandoned)
@@ -393,6 +457,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         if (IsAbandoned)
             return;
         _problems.FlushError = null;
+        _schedule.OnFlushed(Time.GetElapsedTime(startedAt));
 
         // After the flush, which may itself report records or seek.
         await AwaitReportsAsync(cancellationToken);
@@ -400,12 +465,29 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         foreach (var (partition, offset) in durable)
         {
             if (_offsets.MarkDurable(partition, offset) is { } reason)
+            {
                 SinkLogMessages.OffsetIgnored(Logger, Id, offset, partition, reason);
-            else
-                _ledger.DeliverBefore(partition, offset);
+                continue;
+            }
+
+            _ledger.DeliverBefore(partition, offset);
+
+            // Without a committed offset, the partition's next owner cannot tell that records were deleted meanwhile.
+            if (_ledger.CountLossesBefore(partition, offset) || !_context.IsFinalPreCommit)
+                _offsets.CommitStart(partition);
         }
 
+        await ReportInputsAsync();
+        await StoreLossesAsync();
         _committer.Request();
+    }
+
+    private async Task ReportInputsAsync()
+    {
+        if (Losses is null)
+            return;
+        var inputs = _offsets.Partitions.Select(partition => (partition.Topic, Id: _offsets.TopicIdOf(partition))).Distinct();
+        await Task.WhenAll([.. inputs.Where(_inputs.Add).Select(input => Losses.OnInputAsync(Id, input.Topic, input.Id).Joined())]).Joined();
     }
 
     private async Task AwaitReportsAsync(CancellationToken cancellationToken)

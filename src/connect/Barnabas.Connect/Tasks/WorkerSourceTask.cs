@@ -83,7 +83,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         if (RetryingJournal is not null)
             Setup.Producer.SuspendFailedPartitions();
         _journalWriter = Journal is null ? null : new JournalWriter(Journal, Setup.Producer, Time);
-        _committer = new SourceOffsetCommitter(Id, _batches, Offsets!, _journalWriter, Setup, Waits, Time, Logger);
+        _committer = new SourceOffsetCommitter(Id, _batches, Offsets!, _journalWriter, Setup, Records, StoreLossesAsync, Waits, Time, Logger);
         _commitLoop = PluginThreads.RunAsync(RunCommitterAsync);
         _ = WatchAcknowledgementsAsync(_committing.Token);
         if (_journalWriter is not null)
@@ -191,8 +191,13 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         _committer!.RequestCommit();
     }
 
-    private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure) =>
-        Records.Settle(await Setup.DeadLetters!.WriteAsync(letter, failure, Sending) ? RecordOutcome.DeadLettered : RecordOutcome.Skipped);
+    private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure)
+    {
+        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
+            Records.Settle(RecordOutcome.DeadLettered);
+        else
+            Records.Discard();
+    }
 
     private protected override ValueTask WhilePausedAsync() => NotifySourceAsync(Sending);
 
@@ -373,7 +378,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             if (sent.Converted is { } converted)
                 await WriteDeadLetterAsync(DeadLetter.Of(sent.Origin, converted.Value), failure);
             else
-                Records.Settle(RecordOutcome.Skipped);
+                Records.Discard();
             Drop(sent);
         }
         catch (Exception error)

@@ -75,6 +75,9 @@ public abstract class WorkerTask
     /// <summary>The task's share of the memory budget, for the plugin's context.</summary>
     private protected TaskMemory Memory => field ??= Services is { Memory: { } share } services ? new(share, services.Clients.Memory) : TaskMemory.Unlimited;
 
+    /// <summary>Stores the task's losses; null if the task runs without a herder. Set before <see cref="Start"/>.</summary>
+    internal ILossLedger? Losses { get; set; }
+
     /// <summary>The task's record counts.</summary>
     internal RecordLedger Records { get; }
 
@@ -217,6 +220,9 @@ public abstract class WorkerTask
         }
     }
 
+    /// <summary>Adds the task's new losses to its connector's count. Call it before a commit that passes the lost records. Thread-safe.</summary>
+    private protected Task StoreLossesAsync() => Losses is not null && Records.TakeLost() is { } lost ? Losses.AddAsync(Id, lost) : Task.CompletedTask;
+
     /// <summary>Waits while the task is paused, up to a limit.</summary>
     protected async Task PauseAsync(TimeSpan limit)
     {
@@ -263,6 +269,7 @@ public abstract class WorkerTask
 
     private void SampleCounts()
     {
+        _ = StoreLossesAsync();
         lock (_gate)
         {
             if (_phase < Phase.Closing && Records.Snapshot() is var counts && _throttle.Admit(counts, SamplePeriod))
@@ -324,6 +331,7 @@ public abstract class WorkerTask
                 await ReleaseAsync(() => Inner.StopAsync());
         using (Watch("the converters and transforms to be disposed"))
             await ReleaseAsync(DisposePipelineAsync);
+        await StoreLossesAsync();
         DisposeServices();
         TryEnter(Phase.Ended);
     }

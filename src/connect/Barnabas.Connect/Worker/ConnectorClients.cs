@@ -109,6 +109,7 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
         var preferred = new Dictionary<string, string> { ["client.id"] = $"connector-consumer-{task}", ["auto.offset.reset"] = "earliest" };
         var values = Use(settings.For(Consumer, connector, preferred, ConsumerDefaults));
         values["group.id"] = GroupId(task.Connector);
+        values.TryAdd("isolation.level", "read_committed");
 
         // Only the task knows which records the sink has written.
         values["enable.auto.commit"] = "false";

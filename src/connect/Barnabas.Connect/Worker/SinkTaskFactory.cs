@@ -36,7 +36,8 @@ internal sealed class SinkTaskFactory(WorkerConfig config, PluginCatalog plugins
     {
         var values = ConnectorKeys.Sink.Parse(connector);
         var errors = ErrorOptions.Of(values);
-        var options = clients.ConsumerOptionsOf(id);
+        var lostPositions = new LostPositions();
+        var options = lostPositions.Observe(clients.ConsumerOptionsOf(id));
         var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, clients.Environment);
         DeadLetterQueue? deadLetters = null;
         try
@@ -48,11 +49,13 @@ internal sealed class SinkTaskFactory(WorkerConfig config, PluginCatalog plugins
                 Tolerance = new ToleranceOperator(errors, clients.Environment.Time, clients.Environment.Random),
                 DeadLetters = deadLetters = DeadLetterQueues.Create(id, values, clients, mask),
                 Consumer = consumer,
+                LostPositions = lostPositions,
                 GroupId = clients.GroupId(id.Connector),
                 MaxPollInterval = options.MaxPollInterval,
                 Topics = [.. values.GetList("topics").Where(topic => topic.Length > 0).Distinct()],
                 TopicPattern = values.GetString("topics.regex") is { Length: > 0 } pattern ? JavaPatternValidator.Whole(pattern) : null,
                 FlushInterval = config.Values.GetMilliseconds("offset.flush.interval.ms"),
+                AdaptsFlushInterval = !config.Values.IsGiven("offset.flush.interval.ms"),
                 FlushTimeout = config.Values.GetMilliseconds("offset.flush.timeout.ms"),
 
                 // Last, so that no failure here leaves converters undisposed.

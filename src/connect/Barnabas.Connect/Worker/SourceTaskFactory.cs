@@ -194,6 +194,7 @@ internal sealed class SourceTaskFactory(
                 Offsets = cancellationToken => OpenForTaskAsync(id.Connector, secrets, cancellationToken),
                 Transactions = transactions,
                 FlushInterval = flushInterval,
+                AdaptsFlushInterval = !config.Values.IsGiven("offset.flush.interval.ms"),
                 FlushTimeout = config.Values.GetMilliseconds("offset.flush.timeout.ms"),
                 Pipeline = TaskPipeline.Create(task.ProducesBytes ? WithByteArrayConverters(connector) : connector, config, plugins),
             };

@@ -4,7 +4,7 @@ using Barnabas.Connect.Tasks;
 
 namespace Barnabas.WorkerHost.Metrics;
 
-/// <summary>Counts a worker's tasks by connector and state. A task's own series end when it fails, so they cannot report the failure.</summary>
+/// <summary>The series that outlive a task: a worker's tasks by connector and state, and each connector's lost records.</summary>
 internal static class TaskStateMetrics
 {
     private static readonly (string Name, RunState State)[] States = [("running", RunState.Running), ("paused", RunState.Paused), ("failed", RunState.Failed)];
@@ -15,9 +15,10 @@ internal static class TaskStateMetrics
             from name in herder.Names
             let description = herder.Describe(name)
             where description is not null
-            select (Name: name, description.Value.Status.Tasks)
+            select (Name: name, description.Value.Status.Tasks, description.Value.Status.Connector.Lost)
         ).ToList();
-        return from state in States
+        var tasks =
+            from state in States
             from connector in connectors
             select new MetricSample(
                 $"kafka_connect_worker_connector_{state.Name}_task_count",
@@ -26,5 +27,14 @@ internal static class TaskStateMetrics
                 connector.Tasks.Count(task => task.Value.State == state.State && task.Value.WorkerId == herder.WorkerId),
                 ("connector", connector.Name)
             );
+        return tasks.Concat(
+            connectors.Select(connector => new MetricSample(
+                "kafka_connect_worker_connector_lost_records",
+                MetricKind.Gauge,
+                "The records that the connector has lost on all workers since the count was cleared.",
+                connector.Lost?.Count ?? 0,
+                ("connector", connector.Name)
+            ))
+        );
     }
 }

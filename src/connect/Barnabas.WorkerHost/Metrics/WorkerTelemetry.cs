@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Telemetry;
 using Barnabas.Configuration.Brokers;
-using Barnabas.Connect.Herding;
+using Barnabas.Connect;
 using Barnabas.Connect.Worker;
 using Barnabas.Server.Otlp;
 using Barnabas.Transport.Sockets;
@@ -80,7 +80,7 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
     }
 
     /// <summary>Exports the states of a started worker's tasks as the additional metrics.</summary>
-    public void ExportTaskStates(Herder herder) => _additional = () => TaskStateMetrics.Read(herder);
+    public void ExportTaskStates(ConnectNode node) => _additional = () => TaskStateMetrics.Read(node.Herder);
 
     /// <summary>Exports the expiry of the certificates of the HTTPS listeners.</summary>
     public void ExportCertificates(Func<IEnumerable<(string Address, DateTimeOffset Expiry)>> read) => _certificates = read;

@@ -34,6 +34,7 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
             ReportsProgress = context.ReportsProgress,
             WaitsFor = context.WaitsFor,
             Skip = context.Skip,
+            Discard = context.Discard,
         };
         status.Publish(context.Metrics);
         if (kind.Notice is { } notice && config.Snapshot.Streams)

@@ -57,6 +57,15 @@ internal sealed class RecordOutcomes(SinkConfig config, SinkTaskContext context)
         return Acknowledge(record);
     }
 
+    /// <summary>Drops a bad record, which counts as lost.</summary>
+    public bool Discard(SinkRecord record, string reason, bool warns)
+    {
+        if (warns)
+            SearchLogMessages.RecordSkipped(context.Logger, record.FormatLocation(), reason);
+        context.Discard(record, reason);
+        return Acknowledge(record);
+    }
+
     /// <summary>Handles a record that cannot become a document.</summary>
     public bool Invalid(SinkRecord record, DataException error, bool isKeyAtFault)
     {
@@ -65,14 +74,18 @@ internal sealed class RecordOutcomes(SinkConfig config, SinkTaskContext context)
             : !isKeyAtFault && config.OnMalformed != Behavior.Fail ? SinkKeys.Malformed
             : null;
         return context.Errants is null && setting is not null
-            ? Skip(record, $"{setting} skips a record if {error.Message}.", setting == SinkKeys.DropInvalid || config.OnMalformed == Behavior.Warn)
+            ? Discard(record, $"{setting} skips a record if {error.Message}.", setting == SinkKeys.DropInvalid || config.OnMalformed == Behavior.Warn)
             : Reject(record, $"cannot become a document: {error.Message}.");
     }
 
     /// <summary>Handles a record whose document the server has rejected.</summary>
     public bool Malformed(Change change, ItemResult result) =>
         context.Errants is null && config.OnMalformed != Behavior.Fail
-            ? Skip(change.Record, $"{change.Index} rejected it with {result.Summary}, and {SinkKeys.Malformed} skips it.", config.OnMalformed == Behavior.Warn)
+            ? Discard(
+                change.Record,
+                $"{change.Index} rejected it with {result.Summary}, and {SinkKeys.Malformed} skips it.",
+                config.OnMalformed == Behavior.Warn
+            )
             : Reject(change.Record, $"was rejected by {change.Index}: {result}");
 
     /// <summary>Handles records that had a version conflict and must not overwrite their document.</summary>

@@ -16,16 +16,12 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
 {
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
-    // A replay after a crash briefly restores older documents, so it should be short.
-    private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(1);
-
     private SinkTaskContext _context = null!;
     private SinkConfig _config = null!;
     private RecordOutcomes _outcomes = null!;
     private BulkWriter _writer = null!;
     private RecordConverter? _converter;
     private SearchClient? _client;
-    private (long Time, long Count) _lastCommit;
 
     // The consecutive attempts in which no record got an outcome.
     private int _attempts;
@@ -69,10 +65,6 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
         catch (RetriableException error)
         {
             throw Retry(error.Message, before);
-        }
-        finally
-        {
-            RequestCommitIfDue();
         }
     }
 
@@ -144,13 +136,5 @@ internal sealed class SearchSinkTask(Vendor vendor) : SinkTask
         var first = _config.Values.GetMilliseconds("retry.backoff.ms");
         _context.RetryDelay = ExponentialBackoff.After(_attempts, first, first > MaxBackoff ? first : MaxBackoff);
         return new(reason);
-    }
-
-    private void RequestCommitIfDue()
-    {
-        if (_outcomes.Count == _lastCommit.Count || _context.Time.GetElapsedTime(_lastCommit.Time) < CommitInterval)
-            return;
-        _lastCommit = (_context.Time.GetTimestamp(), _outcomes.Count);
-        _context.IsCommitRequested = true;
     }
 }

@@ -42,6 +42,9 @@ public sealed record WorkStatus(int Id, string State, [property: JsonPropertyNam
     /// <summary>The record counts of a task, or null. Only Barnabas workers report them.</summary>
     public RecordCounts? Records { get; init; }
 
+    /// <summary>The connector's lost records, or a task's part of them; null if none are reported.</summary>
+    public LostRecords? Lost { get; init; }
+
     /// <summary>The message of the root cause in the stack trace.</summary>
     public string? Reason
     {
@@ -87,6 +90,16 @@ public sealed record RecordCounts(
     [JsonPropertyName("buffer_waits_for")]
     public string? BufferWaitsFor { get; init; }
 }
+
+/// <summary>The records that were neither delivered nor dead-lettered. The count survives restarts.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="LastReason">The latest cause.</param>
+/// <param name="LastAt">The time of that cause, in ISO 8601 format.</param>
+public sealed record LostRecords(
+    long Count,
+    [property: JsonPropertyName("last_reason")] string LastReason,
+    [property: JsonPropertyName("last_at")] string LastAt
+);
 
 /// <summary>An installed connector plugin.</summary>
 /// <param name="Class">Its class.</param>

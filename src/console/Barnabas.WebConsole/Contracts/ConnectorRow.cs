@@ -22,6 +22,9 @@ public sealed record ConnectorRow(string Name, string? Type, string? Class, stri
     /// <summary>The sums of the tasks' record counts, or null if the worker reports none.</summary>
     public RecordCounts? Records { get; init; }
 
+    /// <summary>The number of records that the connector has lost.</summary>
+    public long Lost { get; init; }
+
     /// <summary>Summarizes a connector. Kafka Connect reports the instance as RUNNING even if all its tasks have failed.</summary>
     internal static ConnectorRow Of(string name, Connector connector, IEnumerable<string> topics)
     {
@@ -49,6 +52,7 @@ public sealed record ConnectorRow(string Name, string? Type, string? Class, stri
         )
         {
             CanResume = instance.State is "PAUSED" or "STOPPED",
+            Lost = instance.Lost?.Count ?? 0,
             Reason = failed?.Reason ?? waitsFor ?? warning,
             Records =
                 counts.Count == 0

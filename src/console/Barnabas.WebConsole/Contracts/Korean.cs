@@ -29,6 +29,8 @@ internal static class Korean
             ["{0} read · {1} delivered · {2} filtered · {3} dead-lettered · {4} skipped · {5} buffered"] =
                 "읽음 {0} · 전달 {1} · 필터링 {2} · 데드 레터 {3} · 건너뜀 {4} · 버퍼 {5}",
             ["Buffered records wait for: {0}"] = "버퍼의 레코드가 기다리는 조건: {0}",
+            ["Lost records: {0}. Latest reason, at {1}: {2}"] = "유실된 레코드: {0}건. 마지막 사유({1}): {2}",
+            ["{0} lost"] = "{0}건 유실",
             ["Latest skip, at {0}: {1}"] = "마지막으로 건너뛴 이유({0}): {1}",
             ["Blocked since {0}."] = "{0}부터 대기 중입니다.",
             ["Broker"] = "브로커",

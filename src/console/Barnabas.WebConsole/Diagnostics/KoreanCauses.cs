@@ -257,11 +257,25 @@ internal static class KoreanCauses
             ),
             ["connector-skipping"] = (
                 "{connector} 커넥터가 레코드 {read}건 중 {skipped}건을 건너뛰고 {deadLettered}건을 데드 레터 토픽으로 보냈습니다. 마지막 사유: " + "{detail}",
-                "이 레코드는 재시도되지 않으며, 다시 시작하거나 설정을 바꾸면 집계가 초기화되므로 지금 기록해 두세요. "
+                "이 레코드는 재시도되지 않으며, 다시 시작하거나 설정을 바꾸면 이 집계가 초기화됩니다. "
                     + "그때까지는 복구한 뒤에도 이 항목이 표시되므로 복구는 한 번만 하세요. 복구 절차: "
                     + Procedures.SkippedRecords
                     + " . 먼저 원인을 해결하세요. 컨버터는 레코드 형식과 맞아야 합니다. 일반 JSON에는 JsonConverter의 "
                     + "schemas.enable=false가 필요합니다."
+            ),
+            ["connector-lost-records"] = (
+                "{connector} 커넥터에서 레코드 {records}건이 전달되지도 데드 레터로 보내지지도 않고 유실되었습니다. 마지막 사유({time}): {detail}",
+                "원인을 해결하고 대상 시스템의 누락된 데이터를 복구하세요. 복구 절차: "
+                    + Procedures.SkippedRecords
+                    + " . 이 항목은 DELETE /connectors/NAME/lost로 집계를 지울 때까지 표시됩니다."
+            ),
+            ["connector-log-changed"] = (
+                "{connector} 커넥터가 읽는 로그가 바뀌었습니다. 보고 내용({time}): {detail}",
+                "대상 시스템과 토픽을 비교하세요. 이 항목은 DELETE /connectors/NAME/lost로 지울 때까지 표시됩니다."
+            ),
+            ["connector-ignoring"] = (
+                "{connector} 커넥터가 레코드 {read}건 중 {ignored}건을 의도적으로 무시했습니다. 마지막 사유: {detail}",
+                "대상 시스템에 이 레코드가 필요하면 사유에 나온 설정을 바꾸세요."
             ),
             ["connector-filtering"] = (
                 "{connector} 커넥터의 변환이 레코드 {read}건 중 {filtered}건을 버렸고, 전달된 레코드는 없습니다.",

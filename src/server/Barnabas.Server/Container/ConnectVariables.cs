@@ -2,7 +2,7 @@ using Barnabas.Server.Jvm;
 
 namespace Barnabas.Server.Container;
 
-/// <summary>Translates the variables of confluentinc/cp-kafka-connect to the properties of a distributed worker.</summary>
+/// <summary>Translates the variables of confluentinc/cp-kafka-connect and debezium/connect to the properties of a distributed worker.</summary>
 internal static class ConnectVariables
 {
     private const string Prefix = "CONNECT_";
@@ -16,6 +16,14 @@ internal static class ConnectVariables
         {
             if (name is not ("CONNECT_LOG4J_ROOT_LOGLEVEL" or "CONNECT_LOG4J_LOGGERS"))
                 properties[ContainerKeys.KeyOf(name[Prefix.Length..])] = ContainerKeys.Unescape(name, value);
+        }
+        if (DebeziumVariables.AreUsed(host))
+        {
+            (restHost, restPort) = (
+                setup.Take("REST_HOST_NAME") ?? setup.Variables.GetValueOrDefault("HOST_NAME", restHost),
+                setup.Take("REST_PORT") ?? restPort
+            );
+            DebeziumVariables.Apply(setup);
         }
         properties.TryAdd("listeners", $"http://{restHost}:{restPort}");
         if (properties.TryGetValue("plugin.path", out var path))

@@ -55,6 +55,9 @@ internal static partial class ContainerRoles
                 : ContainerRole.Connect;
         }
 
+        if (DebeziumVariables.AreUsed(host) && !Has(host, ListenerVariable()))
+            return ContainerRole.Connect;
+
         // Services that share an env file have the variables of both roles.
         var (hasVariables, hasName) = (Has(host, ZooKeeperVariable()), ZooKeeperHostName().IsMatch(host.Name));
         if (HasBrokerVariables(host))

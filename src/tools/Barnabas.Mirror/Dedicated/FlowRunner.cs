@@ -1,8 +1,10 @@
 using Barnabas.Broker.Telemetry;
 using Barnabas.Client;
+using Barnabas.Connect;
 using Barnabas.Connect.Dedicated;
 using Barnabas.Connect.Herding;
 using Barnabas.Connect.Tasks;
+using Barnabas.Protocol.Threading;
 using Barnabas.Server;
 using Microsoft.Extensions.Logging;
 
@@ -33,11 +35,18 @@ internal sealed class FlowRunner(DedicatedWorker worker, bool isEnabled, ClientE
         var logger = environment.LoggerFactory.CreateLogger(MirrorMakerLogMessages.Category);
         try
         {
-            await using var herder = _herder = await StartAsync(host, environment, logger, stop);
             while (true)
             {
-                await Task.Delay(ReportInterval, environment.Time, stop);
-                Report(logger);
+                await using var herder = _herder = await StartAsync(host, environment, logger, stop);
+                while (!herder.Truncated.IsCompleted)
+                {
+                    await herder.Truncated.Joined().WaitAsync(ReportInterval, environment.Time, stop).Ended();
+                    stop.ThrowIfCancellationRequested();
+                    Report(logger);
+                }
+
+                NodeLogMessages.Reloading(logger, await herder.Truncated);
+                _herder = null;
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -117,6 +117,21 @@ public sealed class DiagnoserTests
         Assert.Equal($"{report} Then copy it.", snapshot.Connector.Tasks[0].Difference);
     }
 
+    [Theory]
+    [InlineData("""{"count":900,"last_reason":"Retention."}""", 0, "connector-lost-records")]
+    [InlineData("""{"count":0,"last_reason":"Re-created."}""", 0, "connector-log-changed")]
+    [InlineData("null", 4, "connector-ignoring")]
+    public void Only_a_count_of_lost_records_is_a_fault(string lost, int ignored, string code)
+    {
+        var status = $$$"""
+            {"type":"sink","connector":{"state":"RUNNING","lost":{{{lost}}} },
+             "tasks":[{"state":"RUNNING","records":{"read":14,"delivered":{{{14 - ignored}}},"skipped":{{{ignored}}},"ignored":{{{ignored}}} }}]}
+            """;
+        var connector = ConnectorState.Parse(System.Text.Json.Nodes.JsonNode.Parse(status)!, null);
+        var snapshot = Snapshot(Group([Member], 14), Log(0, 14)) with { Kind = SubjectKind.Connector, Name = "lake", Connector = connector };
+        Assert.Equal(code == "connector-lost-records", Expect(code, snapshot)[0].Cause.Kind == CauseKind.Fault);
+    }
+
     [Fact]
     public void A_subscribed_topic_that_no_member_is_assigned_is_a_fault()
     {

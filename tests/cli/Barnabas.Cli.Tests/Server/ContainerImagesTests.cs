@@ -2,6 +2,7 @@ using Barnabas.Cli.Tests.Support;
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Connect.Worker;
 using Barnabas.Server;
 using Barnabas.Server.Container;
 using Barnabas.Server.ZooKeeper;
@@ -21,6 +22,8 @@ public sealed class ContainerImagesTests
     [InlineData("ALLOW_ANONYMOUS_LOGIN=yes", "f00d", "ZooKeeper")]
     [InlineData("ZOOKEEPER_CLIENT_PORT=2181|KAFKA_ZOOKEEPER_CONNECT=z", "f00d", "Broker")]
     [InlineData("CONNECT_BOOTSTRAP_SERVERS=k:1|KAFKA_ZOOKEEPER_CONNECT=z", "f00d", "Connect")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|GROUP_ID=1|CONFIG_STORAGE_TOPIC=c", "f00d", "Connect")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|GROUP_ID=1", "f00d", "Unspecified")]
     [InlineData("ZOO_MY_ID=1|BARNABAS_ROLE=broker", "zoo1", "Broker")]
     public void The_role_follows_from_the_variables_and_the_host_name(string variables, string name, string role) =>
         Assert.Equal(role, ContainerRoles.Detect(Host(variables) with { Name = name }, Data).ToString());
@@ -181,6 +184,21 @@ public sealed class ContainerImagesTests
             PropertiesFile.Parse("listeners=http://:28083\nproducer.interceptor.classes=Own"),
             ConnectVariables.Read(Host("CONNECT_REST_PORT=28083|CONNECT_PRODUCER_INTERCEPTOR_CLASSES=io.confluent.monitoring.A,Own"), Jvm.With("")).Properties
         );
+
+    [Theory]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|CONNECT_BOOTSTRAP_SERVERS=other:1", "bootstrap.servers", "k:1")]
+    [InlineData("KAFKA_PORT_9092_TCP=tcp://kafka:9092", "bootstrap.servers", "kafka:9092")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1", "group.id", "1")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1", "offset.flush.interval.ms", null)]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|REST_PORT=8084", "listeners", "http://:8084")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|KEY_CONVERTER=StringConverter", "key.converter", "StringConverter")]
+    [InlineData("BOOTSTRAP_SERVERS=k:1|CONNECT_VALUE_CONVERTER=StringConverter", "value.converter", "StringConverter")]
+    public void The_variables_of_Debeziums_image_configure_a_complete_worker(string variables, string key, string? expected)
+    {
+        var setup = ConnectVariables.Read(Host($"CONFIG_STORAGE_TOPIC=c|OFFSET_STORAGE_TOPIC=o|{variables}"), Jvm.With(""));
+
+        Assert.Equal(expected, WorkerConfig.Distributed(setup.Properties).Values.Originals.GetValueOrDefault(key));
+    }
 
     [Fact]
     public void A_node_does_not_start_empty_next_to_existing_data()

@@ -1,3 +1,4 @@
+using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
@@ -16,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Barnabas.Connect.Tests.Support;
 
 /// <summary>Runs sink tasks against a simulated cluster, in virtual time. Topic <c>t</c> has two partitions, and topic <c>u</c> has one.</summary>
-internal sealed class SinkRig(Simulation simulation, AdminClient admin)
+internal sealed class SinkRig(Simulation simulation, AdminClient admin) : ILossLedger
 {
     public const string Group = "connect-c";
     public const string DeadLetterTopic = "dead";
@@ -34,6 +35,9 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
     public AdminClient Admin => admin;
 
     public TimeProvider Time => simulation.Time;
+
+    /// <summary>The losses that all tasks have reported.</summary>
+    public LostRecords? Lost { get; private set; }
 
     private string[] Servers => simulation.BootstrapServers.Split(',');
 
@@ -68,6 +72,7 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
     public RecordingSink Start(RecordingSink sink)
     {
         var id = new ConnectorTaskId("c", _sinks.Count);
+        var lostPositions = new LostPositions();
         var options = sink.Consumer(
             new ConsumerOptions
             {
@@ -76,6 +81,7 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
                 EnableAutoCommit = false,
                 AllowAutoCreateTopics = false,
                 AutoOffsetReset = OffsetReset.Earliest,
+                IsolationLevel = IsolationLevel.ReadCommitted,
             }
         );
         var errors = new ErrorOptions
@@ -101,7 +107,7 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
             Pipeline = TaskPipeline.Create(sink.Configs, worker, new PluginCatalog()),
             Errors = errors,
             Tolerance = new ToleranceOperator(errors, Time, simulation.Random),
-            Consumer = new(options, Deserializers.ByteArray, Deserializers.ByteArray, simulation.Environment),
+            Consumer = new(lostPositions.Observe(options), Deserializers.ByteArray, Deserializers.ByteArray, simulation.Environment),
             DeadLetters = new DeadLetterQueue(
                 new NewTopic { Name = DeadLetterTopic },
                 hasContext: false,
@@ -114,9 +120,11 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
             TopicPattern = null,
             MaxPollInterval = options.MaxPollInterval,
             FlushInterval = sink.FlushInterval,
+            AdaptsFlushInterval = sink.HasDefaultInterval,
+            LostPositions = lostPositions,
             FlushTimeout = TimeSpan.FromSeconds(5),
         };
-        sink.Worker = new WorkerSinkTask(id, sink.Buffers ? sink : new UnbufferedSink(sink), setup, sink, Time, NullLogger.Instance);
+        sink.Worker = new WorkerSinkTask(id, sink.Buffers ? sink : new UnbufferedSink(sink), setup, sink, Time, NullLogger.Instance) { Losses = this };
         sink.Worker.Start(TargetState.Started);
         _sinks.Add(sink);
         return sink;
@@ -129,6 +137,21 @@ internal sealed class SinkRig(Simulation simulation, AdminClient admin)
         for (var i = 0; i < count; i++)
             await producer.ProduceAsync(new(partition.Topic, null, bytes) { Partition = partition.Partition });
     }
+
+    /// <summary>Writes a record in a transaction that stays open.</summary>
+    public async Task<Producer<string, string>> BeginTransactionAsync(TopicPartition partition)
+    {
+        var options = new ProducerOptions { BootstrapServers = Servers, TransactionalId = "writer" };
+        var producer = new Producer<string, string>(options, Serializers.Utf8, Serializers.Utf8, simulation.Environment);
+        await producer.InitTransactionsAsync();
+        producer.BeginTransaction();
+        await producer.ProduceAsync(new(partition.Topic, "key", "value") { Partition = partition.Partition });
+        return producer;
+    }
+
+    Task ILossLedger.AddAsync(ConnectorTaskId task, LostRecords loss) => Task.FromResult(Lost = LostRecords.Sum(Lost, loss));
+
+    Task ILossLedger.OnInputAsync(ConnectorTaskId task, string topic, Uuid topicId) => Task.CompletedTask;
 
     public async Task<OffsetAndMetadata?> CommittedAsync(TopicPartition partition)
     {
@@ -199,6 +222,8 @@ internal sealed class RecordingSink : SinkTask, ITaskListener
     public IReadOnlyDictionary<string, string> Configs { get; init; } = new Dictionary<string, string>();
 
     public TimeSpan FlushInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    public bool HasDefaultInterval { get; init; }
 
     public bool IsTolerant { get; init; } = true;
 

@@ -288,7 +288,7 @@ internal sealed class StartVerb : Verb
         try
         {
             var worker = await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, transport, loggers);
-            telemetry?.ExportTaskStates(worker.Herder);
+            telemetry?.ExportTaskStates(worker);
             return (worker, null);
         }
         catch (ConfigException error)

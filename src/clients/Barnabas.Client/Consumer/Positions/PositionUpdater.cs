@@ -301,9 +301,13 @@ internal sealed class PositionUpdater(ConsumerContext context, OffsetLookup look
             {
                 ConsumerLogMessages.LogTruncated(context.Logger, state.Partition, state.Position, result.EndOffset);
                 if (context.ResetPolicyFor(state) == OffsetReset.None)
+                {
                     context.Report(new LogTruncationException(state.Partition, state.Position, result.EndOffset));
-                else
-                    state.SeekTo(result.EndOffset, result.LeaderEpoch);
+                    return;
+                }
+
+                context.Options.OnPositionLost?.Invoke(state.Partition, state.Position, result.EndOffset);
+                state.SeekTo(result.EndOffset, result.LeaderEpoch);
             }
             else
             {

@@ -10,10 +10,10 @@ internal sealed partial class SkippedRecords(ConsumerContext context, FetchCommi
     /// <summary>Reports the completed reset of a position that was out of range.</summary>
     public void OnOutOfRange(TopicPartition partition, long position, long offset, OffsetReset policy)
     {
-        if (offset <= position)
-            return;
-        LogOutOfRange(context.Logger, offset - position, partition, position, policy.Name, offset);
-        context.Options.OnRecordsLost?.Invoke(partition, offset - position);
+        if (offset > position)
+            LogOutOfRange(context.Logger, offset - position, partition, position, policy.Name, offset);
+        if (offset != position)
+            context.Options.OnPositionLost?.Invoke(partition, position, offset);
     }
 
     /// <summary>Reports partitions that started after their beginning, although the group has committed offsets for others of the same topic.</summary>

@@ -13,6 +13,7 @@ internal sealed class ConnectorQueries(
     IConfigStore configs,
     IStatusStore statuses,
     LocalCounts counts,
+    LossLedger losses,
     SecretResolver secrets,
     ClientOverridePolicy overrides,
     HerderOptions options
@@ -38,10 +39,8 @@ internal sealed class ConnectorQueries(
         if (!configs.State.Connectors.TryGetValue(name, out var config) || statuses.Get(name) is not { } status)
             return null;
         var info = InfoOf(name, config.Configs);
-        var tasks = statuses
-            .TasksOf(name)
-            .ToDictionary(task => task.Key, task => secrets.Display(config.Configs, counts.Refresh(new(name, task.Key), task.Value)));
-        return (info, new ConnectorStatus(name, secrets.Display(config.Configs, status), tasks, info.IsSource));
+        var tasks = statuses.TasksOf(name).ToDictionary(task => task.Key, task => Display(config, new(name, task.Key), task.Value));
+        return (info, new ConnectorStatus(name, secrets.Display(config.Configs, status) with { Lost = losses.Of(name) }, tasks, info.IsSource));
     }
 
     public ConnectorStatus StatusOf(string name) =>
@@ -52,7 +51,7 @@ internal sealed class ConnectorQueries(
 
     public Status StatusOf(ConnectorTaskId task) =>
         statuses.Get(task) is { } status && configs.State.Connectors.TryGetValue(task.Connector, out var config)
-            ? secrets.Display(config.Configs, counts.Refresh(task, status))
+            ? Display(config, task, status)
             : throw new RestException(404, $"No status found for task {task}");
 
     public IReadOnlyList<IReadOnlyDictionary<string, string>> TaskConfigs(string name)
@@ -76,6 +75,12 @@ internal sealed class ConnectorQueries(
         var problem = $"The {resource.Name} belongs to the connector {owners[0]}. Give this connector its own {resource.Key}, or delete the other one.";
         return result.WithError(resource.Key, secrets.MaskOf(secrets.ResolveIfPossible(values)).Apply(problem));
     }
+
+    private Status Display(ConnectorConfig config, ConnectorTaskId task, Status status) =>
+        secrets.Display(config.Configs, counts.Refresh(task, status)) with
+        {
+            Lost = losses.Of(task, config.Tasks.Count),
+        };
 
     private ExclusiveResource? ResourceOf(ConnectorPlugin plugin, IReadOnlyDictionary<string, string> values)
     {

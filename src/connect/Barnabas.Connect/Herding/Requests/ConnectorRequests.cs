@@ -10,6 +10,7 @@ internal sealed class ConnectorRequests(
     IConfigStore configs,
     IWorkerGroup group,
     ConnectorQueries queries,
+    LossLedger losses,
     ConfigWriter writer,
     HerderLoop loop,
     RequestScope requests,
@@ -71,6 +72,7 @@ internal sealed class ConnectorRequests(
     {
         await group.AwaitStableAsync(cancellationToken);
         await writer.DeleteConnectorAsync(name, cancellationToken);
+        await losses.OnDeletedAsync(name);
         await SettleAsync(name, cancellationToken);
     }
 
@@ -126,7 +128,7 @@ internal sealed class ConnectorRequests(
             Tasks = status.Tasks.ToDictionary(task => task.Key, task => Planned(task.Value, request.IncludeTasks)),
         };
 
-        // An Apache Kafka worker that forwards this response rejects unknown fields, so it has no waits_for, progress or records.
+        // An Apache Kafka worker that forwards this response rejects unknown fields, so it has no waits_for, progress, records or lost.
         Status Planned(Status current, bool isIncluded) =>
             isIncluded && (!request.OnlyFailed || current.State == RunState.Failed)
                 ? current with
@@ -136,12 +138,14 @@ internal sealed class ConnectorRequests(
                     Waiting = null,
                     Progress = null,
                     Records = null,
+                    Lost = null,
                 }
                 : current with
                 {
                     Waiting = null,
                     Progress = null,
                     Records = null,
+                    Lost = null,
                 };
     }
 

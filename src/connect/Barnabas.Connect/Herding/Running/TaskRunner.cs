@@ -18,6 +18,7 @@ internal sealed class TaskRunner(
     ZombieFencing fencing,
     Action<ConnectorTaskId, string> onTopic,
     LocalCounts localCounts,
+    ILossLedger losses,
     CapturingConnectors captures,
     ConnectorPeers peers,
     TimeProvider time,
@@ -62,6 +63,7 @@ internal sealed class TaskRunner(
             (task as WorkerSourceTask)?.Rejected = action.Rejected;
             (task as WorkerSinkTask)?.CapturingConnectors = captures.List;
             (task as WorkerSinkTask)?.Truncations.Peers = peers;
+            task.Losses = losses;
             localCounts.Add(id, task.Records);
             await run.AttachAsync(task);
             localCounts.RemoveIfClosed(id);

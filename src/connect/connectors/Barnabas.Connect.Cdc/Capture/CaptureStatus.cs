@@ -30,6 +30,9 @@ internal sealed class CaptureStatus(TimeProvider time, ILogger logger)
     /// <summary>Counts a change that gets no event.</summary>
     public Action<string> Skip { get; init; } = _ => { };
 
+    /// <summary>Counts a change that cannot be captured as lost.</summary>
+    public Action<string> Discard { get; init; } = _ => { };
+
     public ILogger Logger => logger;
 
     public TimeProvider Time => time;

@@ -400,7 +400,7 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         foreach (var table in affected.Length > 0 ? affected : [StaleTables.AllTables])
             Handler.ReportStale(table, Staleness.Rows, "some of its changes were skipped");
         status.Warn($"{problem} Skipped these changes because of {setting}.");
-        status.Skip($"The changes of a binlog event cannot be captured, and {setting} allows skipping them.");
+        status.Discard($"The changes of a binlog event cannot be captured, and {setting} allows skipping them.");
     }
 
     private Struct Source(string schema, string? table, int row) =>

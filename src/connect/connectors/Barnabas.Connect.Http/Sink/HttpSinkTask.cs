@@ -51,10 +51,10 @@ public sealed class HttpSinkTask : SinkTask
         (_records, _putStartedAt) = (records, _context!.Time.GetTimestamp());
         if (_parts.Count > 0)
         {
-            // A repeated put lacks the records that were acknowledged, and those of closed partitions.
-            var remaining = records.Select(IdOf).ToHashSet();
+            // A repeated put lacks the records that were acknowledged, and those of closed partitions. After a truncation, others can have their offsets.
+            var remaining = records.ToHashSet<SinkRecord>(ReferenceEqualityComparer.Instance);
             foreach (var part in _parts)
-                part.Items.RemoveAll(item => !remaining.Contains(IdOf(item.Record)));
+                part.Items.RemoveAll(item => !remaining.Contains(item.Record));
         }
 
         if (await SendRecordsAsync(cancellationToken))

@@ -50,7 +50,7 @@ internal sealed class MongoSourceTask : SourceTask
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _watchdog = new FailoverWatchdog(_connection, context.Time, usesReadPreference: true);
         _commits = new CommitPointMonitor(_connection, context.Time, context.Logger);
-        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger) { Skip = context.Skip };
+        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger) { Skip = context.Discard };
         if (_config.StartupMode == "copy_existing" && _sent is not { Copy: null })
             _copier = new CollectionCopier(_connection, _config, _sent?.Copy);
         else if (offset?.ContainsKey("copy") == true)
