@@ -138,7 +138,7 @@ public sealed class JdbcEvolutionTests(PostgreSql server)
             );
             foreach (var batch in batches)
                 await sink.PutAsync("t", batch);
-            var query = $"select string_agg(concat_ws('|', {TypeChanges.Columns}), '\n' order by id collate \"C\") from t";
+            var query = $"select string_agg(concat_ws('|', {TypeChanges.Columns}), '\n' order by id) from t";
             TypeChanges.AssertStored(((string)(await PostgreSql.QueryAsync(database, query))!).Split('\n'));
         }
     }
