@@ -62,7 +62,13 @@ public sealed class CaptureTests(Servers servers)
         var database = await servers.CreateAsync(server, $"{SignalTable} create table t (id int primary key, v int); create table first (id int primary key);");
         await database.QueryAsync($"insert into t select n, 0 from {database.Numbers(400)}");
         var (schema, signals) = (database.Namespace, $"signal.data.collection={database.Namespace}.signals");
-        await using var capture = await TestCapture.StartAsync(database, signals, "incremental.snapshot.chunk.size=20", $"table.include.list={schema}.first");
+        await using var capture = await TestCapture.StartAsync(
+            database,
+            signals,
+            "incremental.snapshot.chunk.size=20",
+            $"table.include.list={schema}.first",
+            $"snapshot.include.collection.list={schema}.first"
+        );
         await capture.RestartAsync($"table.include.list={schema}.first,{schema}.t");
         await database.QueryAsync($$"""insert into signals values ('1', 'execute-snapshot', '{"data-collections": ["{{schema}}.t"]}')""");
 

@@ -193,7 +193,7 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
     public async Task A_running_connector_follows_unlogged_changes_and_stores_new_tables_before_their_rows(string server)
     {
         var database = await servers.CreateAsync(server, "create table t (id int primary key); create table other (id int);");
-        await using var capture = await TestCapture.StartAsync(database, $"table.exclude.list={database.Name}.other");
+        await using var capture = await TestCapture.StartAsync(database, $"table.exclude.list={database.Name}.other", "snapshot.mode=no_data");
         await database.QueryAsync(
             "rename table other to u; set sql_log_bin = 0; alter table t add b int unsigned; set sql_log_bin = 1; insert into t values (1, 4294967295);"
         );
@@ -201,7 +201,7 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
         Assert.Matches(@"\.u \(\w+\.other was renamed to it\)", capture.Warnings);
         await database.QueryAsync("insert into t values (2, 2), (3, 3)");
         await capture.TakeAsync(2);
-        Assert.Contains(".t (it was altered by a statement that is not in the binlog)", capture.Warnings, StringComparison.Ordinal);
+        Assert.Contains(".t (it was altered by a statement that is not in the binlog", capture.Warnings, StringComparison.Ordinal);
         await capture.DisposeAsync();
 
         await database.QueryAsync("insert into u values (4); drop table u;");

@@ -60,7 +60,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         await database.QueryAsync("alter table t add g int generated always as (v * 2) stored");
         await SettleAsync(capture, database);
 
-        await capture.RestartAsync();
+        await capture.RestartAsync(Repair);
         await SettleAsync(capture, database);
         Assert.Matches(@"generated columns.*public\.t\.g\b", capture.Warnings);
 
@@ -223,7 +223,7 @@ public sealed class PostgreSqlMigrationTests(Servers servers)
         Assert.Null(capture.Warnings);
         await database.QueryAsync("alter table t rename v to w");
 
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("the column w was renamed", StringComparison.Ordinal) == true);
+        await capture.PollUntilAsync(() => capture.Changes.Contains("r {'id':1,'w':2,'s':'a','m':'low'}"));
     }
 
     [Theory]

@@ -127,17 +127,23 @@ public sealed class TableCoverageTests(Servers servers)
     [Theory]
     [InlineData("postgres")]
     [InlineData("mariadb")]
-    public async Task A_table_that_is_added_to_the_filters_is_copied_or_reported_if_it_has_no_key(string server)
+    public async Task A_table_that_is_added_to_the_filters_is_copied_or_reported_if_the_copy_could_duplicate_rows(string server)
     {
         var database = await servers.CreateAsync(
             server,
             "create table a (id int primary key); create table b (id int primary key); create table c (id int);"
- + "insert into b values (1); insert into c values (2)"
+                + "insert into b values (1); insert into c values (2)"
         );
         var (schema, all) = (database.Namespace, $"table.include.list={database.Namespace}.[abc]");
         await using var capture = await TestCapture.StartAsync(database, $"table.include.list={schema}.a", Quick);
 
         await capture.RestartAsync(all);
+        if (database.IsPostgreSql)
+        {
+            // A newly published table has no events before its first copy.
+            Assert.Equal(["r {'id':1}", "r {'id':2}"], (await capture.TakeAsync(2)).Order(StringComparer.Ordinal));
+            return;
+        }
         Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
         await capture.RestartAsync(all);
         await capture.PollUntilAsync(() => capture.Warnings?.Contains($"no events: {schema}.c. To copy", StringComparison.Ordinal) == true);

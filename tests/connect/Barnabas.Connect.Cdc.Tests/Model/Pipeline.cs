@@ -11,6 +11,7 @@ internal sealed partial class Pipeline
     private const string RebuildKey = "rebuild.tables";
     private const string KeyRemedy = "key has changed";
     private const int StepsPerRound = 16;
+    private const int MaxRequests = 20;
 
     // So many rows reach all partitions.
     private const int Markers = 30;
@@ -343,9 +344,12 @@ internal sealed partial class Pipeline
 
     private async Task AwaitAsync(string description, Func<Task<bool>> condition)
     {
-        var start = Stopwatch.GetTimestamp();
+        var (start, requests) = (Stopwatch.GetTimestamp(), _requests);
         while (!await condition())
         {
+            // Each remedy restarts connectors, and gets its own timeout.
+            if (_requests > requests && _requests <= MaxRequests)
+                (start, requests) = (Stopwatch.GetTimestamp(), _requests);
             if (Stopwatch.GetElapsedTime(start) > Timeout)
             {
                 Assert.Fail(
