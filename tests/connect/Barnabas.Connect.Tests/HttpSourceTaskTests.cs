@@ -551,6 +551,7 @@ public sealed class HttpSourceTaskTests : IOffsetReader, IAsyncDisposable
             Offsets = this,
             Partitions = new() { Paused = (_, reason) => _waits.Add(reason) },
             Skip = _ => Interlocked.Increment(ref _skipped),
+            Discard = _ => Interlocked.Increment(ref _skipped),
             Warns = warning => _warning = warning,
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,

@@ -363,6 +363,8 @@ public sealed class SourceTaskTests : IAsyncLifetime
             store,
             journal: null,
             setup,
+            new RecordLedger(time),
+            storeLosses: () => Task.CompletedTask,
             new WaitReport("Task", time, logger, () => { }),
             time,
             logger

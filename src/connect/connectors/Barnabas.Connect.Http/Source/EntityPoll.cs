@@ -24,6 +24,7 @@ internal sealed class EntityPoll
     private readonly Dictionary<string, object?> _partition;
     private readonly SourcePartitions _partitions;
     private readonly Action<string> _skip;
+    private readonly Action<string> _discard;
     private readonly string _topic;
     private readonly HttpMethod _method;
     private readonly TimeSpan _interval;
@@ -52,7 +53,7 @@ internal sealed class EntityPoll
         _offset = offset;
         _lastPage = config.Mode == OffsetMode.Increasing ? [] : [.. offset.Seen?.Where(hash => hash.Length > 0) ?? []];
         _slots = slots;
-        (_time, _logger, _partitions, _skip) = (context.Time, context.Logger, context.Partitions, context.Skip);
+        (_time, _logger, _partitions, _skip, _discard) = (context.Time, context.Logger, context.Partitions, context.Skip, context.Discard);
         _partition = PartitionOf(entity);
         _topic = new UrlTemplate(config.Values.GetString("topic.name.pattern")).Fill(entity, "", isUrl: false);
         _method = HttpMethod.Parse(config.Values.GetString("http.request.method").ToUpperInvariant());
@@ -128,7 +129,7 @@ internal sealed class EntityPoll
 
         if (_config.IgnoresErrors)
             HttpLogMessages.AnswerIgnored(_logger, Redirects.DisplayUrl(url), error.Message);
-        _skip($"{Redirects.DisplayUrl(url)} returned an invalid response. To keep such responses, set errors.tolerance=all and a dead letter topic.");
+        _discard($"{Redirects.DisplayUrl(url)} returned an invalid response. To keep such responses, set errors.tolerance=all and a dead letter topic.");
         return [];
     }
 
@@ -217,7 +218,7 @@ internal sealed class EntityPoll
     private List<ExtractedRecord> SkipDefects(Uri url, IReadOnlyList<ExtractedRecord> page)
     {
         foreach (var record in page.Where(record => record.Defect is not null))
-            _skip($"{Redirects.DisplayUrl(url)}: {record.Defect!.TrimEnd('.')}. To keep such records, set errors.tolerance=all and a dead letter topic.");
+            _discard($"{Redirects.DisplayUrl(url)}: {record.Defect!.TrimEnd('.')}. To keep such records, set errors.tolerance=all and a dead letter topic.");
         return [.. page.Where(record => record.Defect is null)];
     }
 
