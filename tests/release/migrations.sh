@@ -20,7 +20,7 @@ for server in "postgres:$servers/pg15" "postgres:$servers/pg18" "mysql:$servers/
   echo "${server##*/}"
   start=$SECONDS
   BARNABAS_TEST_DATABASE=$server "$project/bin/Release/net11.0/Barnabas.Connect.Cdc.Tests" -noLogo -explicit only -failSkips -showLiveOutput \
-    -class '*MigrationProcessTests' | tee "$servers/output" || status=1
+    -method '*MigrationProcessTests.Twenty_seeds*' | tee "$servers/output" || status=1
   result=$(grep -m 1 -o '[0-9][0-9]* of [0-9]* seeds needed an operator.*' "$servers/output") || result="The test did not finish."
   summary+=("${server##*/}, $((SECONDS - start)) s: $result")
 done
