@@ -29,12 +29,12 @@ public sealed class WorkerSinkTaskTests
         });
 
     [Fact]
-    public Task Idle_task_is_flushed_with_its_positions_and_commits_nothing() =>
+    public Task Idle_task_is_flushed_with_its_positions_and_commits_them() =>
         RunAsync(async rig =>
         {
             var sink = rig.Start(new());
             await rig.UntilAsync(() => sink.Calls.Count(call => call == "flush t-0 t-1") >= 2);
-            Assert.Null(await rig.CommittedAsync(T0));
+            await rig.AwaitCommittedAsync(T0, 0);
         });
 
     [Theory]

@@ -379,15 +379,13 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
     public static readonly Cause ConnectorLostRecords = Fault(
         "connector-lost-records",
         "Connector {connector} has lost {records} records, which it neither delivered nor dead-lettered. The last reason, at {time}, was: {detail}",
-        "Correct that cause, and restore the missing data in the destination. See "
-            + Procedures.SkippedRecords
-            + " . This finding remains until you clear the count with DELETE /connectors/NAME/lost."
+        "Correct that cause, and restore the missing data in the destination. This finding remains until you clear the count. See " + Procedures.LostRecords
     );
 
     public static readonly Cause ConnectorLogChanged = Note(
         "connector-log-changed",
         "A log that connector {connector} reads has changed. At {time}, it reported: {detail}",
-        "Compare the destination with the topic. This finding remains until you clear it with DELETE /connectors/NAME/lost."
+        "Compare the destination with the topic. This finding remains until you clear it. See " + Procedures.LostRecords
     );
 
     public static readonly Cause ConnectorIgnoring = Note(

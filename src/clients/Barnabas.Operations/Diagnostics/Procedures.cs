@@ -7,6 +7,7 @@ internal static class Procedures
     public const string SeparateGroups = "docs/troubleshooting.md#separate-applications-that-share-a-group";
     public const string OpenTransaction = "docs/troubleshooting.md#end-an-open-transaction";
     public const string SkippedRecords = "docs/troubleshooting.md#recover-records-that-a-sink-skipped";
+    public const string LostRecords = "docs/connect-workers.md#lost-records";
     public const string HangingTransaction = "docs/recovery.md#a-hanging-transaction";
     public const string OfflinePartitions = "docs/recovery.md#offline-partitions";
     public const string CorruptFiles = "docs/reference/recovery.md#corrupt-files";

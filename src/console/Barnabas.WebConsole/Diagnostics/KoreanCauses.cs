@@ -265,13 +265,11 @@ internal static class KoreanCauses
             ),
             ["connector-lost-records"] = (
                 "{connector} 커넥터에서 레코드 {records}건이 전달되지도 데드 레터로 보내지지도 않고 유실되었습니다. 마지막 사유({time}): {detail}",
-                "원인을 해결하고 대상 시스템의 누락된 데이터를 복구하세요. 복구 절차: "
-                    + Procedures.SkippedRecords
-                    + " . 이 항목은 DELETE /connectors/NAME/lost로 집계를 지울 때까지 표시됩니다."
+                "원인을 해결하고 대상 시스템의 누락된 데이터를 복구하세요. 이 항목은 집계를 지울 때까지 표시됩니다. 참고: " + Procedures.LostRecords
             ),
             ["connector-log-changed"] = (
                 "{connector} 커넥터가 읽는 로그가 바뀌었습니다. 보고 내용({time}): {detail}",
-                "대상 시스템과 토픽을 비교하세요. 이 항목은 DELETE /connectors/NAME/lost로 지울 때까지 표시됩니다."
+                "대상 시스템과 토픽을 비교하세요. 이 항목은 지울 때까지 표시됩니다. 참고: " + Procedures.LostRecords
             ),
             ["connector-ignoring"] = (
                 "{connector} 커넥터가 레코드 {read}건 중 {ignored}건을 의도적으로 무시했습니다. 마지막 사유: {detail}",

@@ -51,10 +51,10 @@ public sealed class HttpSinkTask : SinkTask
         (_records, _putStartedAt) = (records, _context!.Time.GetTimestamp());
         if (_parts.Count > 0)
         {
-            // A repeated put lacks the records that were acknowledged, and those of closed partitions. After a truncation, others can have their offsets.
-            var remaining = records.ToHashSet<SinkRecord>(ReferenceEqualityComparer.Instance);
+            // A repeated put lacks the records that were acknowledged, and those of closed partitions.
+            var remaining = records.Select(IdOf).ToHashSet();
             foreach (var part in _parts)
-                part.Items.RemoveAll(item => !remaining.Contains(item.Record));
+                part.Items.RemoveAll(item => !remaining.Contains(IdOf(item.Record)));
         }
 
         if (await SendRecordsAsync(cancellationToken))
@@ -83,7 +83,9 @@ public sealed class HttpSinkTask : SinkTask
         return Task.CompletedTask;
     }
 
-    private static (string Topic, int Partition, long Offset) IdOf(SinkRecord record) => (record.OriginalTopic, record.OriginalPartition, record.Offset);
+    // After a truncation of the log, another record can have the same offset.
+    private static (string Topic, int Partition, long Offset, long? Timestamp) IdOf(SinkRecord record) =>
+        (record.OriginalTopic, record.OriginalPartition, record.Offset, record.Timestamp);
 
     private bool IsDone(SinkRecord record) => _context!.IsAcknowledged(record);
 
