@@ -92,6 +92,8 @@ internal static class PluginProxies
 
         public override ExclusiveResource? ResourceOf(Configs configs) => inner.ResourceOf(configs);
 
+        public override SinkTargets? TargetsOf(Configs configs) => inner.TargetsOf(configs);
+
         public override bool AlterOffsets(Configs configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => inner.AlterOffsets(configs, offsets);
 
         public override bool ResetOffsets(Configs configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => inner.ResetOffsets(configs, offsets);
