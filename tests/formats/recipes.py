@@ -125,6 +125,14 @@ def write_connect(barnabas: Distribution) -> None:
                     **JSON_VALUES,
                 },
                 f"{mode}-sink": {"connector.class": "FileStreamSink", "file": f"{mode}-sink.txt", "topics": f"{mode}-lines"},
+                # No line is JSON, so each is a lost record.
+                f"{mode}-lossy": {
+                    "connector.class": "FileStreamSink",
+                    "file": f"{mode}-lossy.txt",
+                    "topics": f"{mode}-lines",
+                    "errors.tolerance": "all",
+                    **JSON_VALUES,
+                },
             }
             barnabas.create_topic(f"{mode}-lines")
             with barnabas.worker(mode, {**worker, **settings}, connectors):
@@ -132,6 +140,7 @@ def write_connect(barnabas: Distribution) -> None:
                 await_offset("secret", "position", len(text))
                 await_offset("items", "incrementing", 3)
                 await_offset(f"{mode}-sink", "kafka_offset", 3)
+                await_offset(f"{mode}-lossy", "kafka_offset", 3)
             if mode == "standalone":
                 Path("standalone-connectors.json").write_text(json.dumps(connectors, indent=2))
 

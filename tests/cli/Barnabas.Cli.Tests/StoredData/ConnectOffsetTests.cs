@@ -52,6 +52,17 @@ public sealed class ConnectOffsetTests : IDisposable
         await using var distributed = await StoredWorker.StartAsync(broker, WorkerConfig.Distributed, [.. s_providers, .. topics, "group.id=connect"]);
         await AssertResumedAsync(broker, standalone, "standalone");
         await AssertResumedAsync(broker, distributed, "distributed");
+        if (connectors.RootElement.TryGetProperty("standalone-lossy", out _))
+        {
+            await AssertLossesContinueAsync(standalone, "standalone-lossy");
+            await AssertLossesContinueAsync(distributed, "distributed-lossy");
+        }
+    }
+
+    private static async Task AssertLossesContinueAsync(ConnectNode worker, string connector)
+    {
+        await worker.AwaitOffsetAsync(connector, "kafka_offset", 4);
+        Assert.Equal(4, worker.Herder.StatusOf(connector).Connector.Lost?.Count);
     }
 
     private static async Task AssertResumedAsync(StoredBroker broker, ConnectNode worker, string mode)
