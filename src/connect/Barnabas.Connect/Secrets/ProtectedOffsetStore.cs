@@ -110,8 +110,8 @@ internal sealed class ProtectedOffsetStore(IOffsetStore inner, string connector,
 
     public Task StopAsync() => Task.CompletedTask;
 
-    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
-        inner.VerifyAsync([.. keys.Select(Protect)], cancellationToken);
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken) =>
+        inner.VerifyAsync([.. keys.Select(Protect)], waitsFor, cancellationToken);
 
     Task IOffsetStore.DiscardPendingAsync() => inner.DiscardPendingAsync();
 

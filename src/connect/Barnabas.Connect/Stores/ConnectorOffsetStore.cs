@@ -92,8 +92,8 @@ internal sealed class ConnectorOffsetStore(Func<ConnectorOffsetTopics.Lease> acq
 
     public Task StopAsync() => CloseAsync(TimeSpan.Zero);
 
-    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
-        _started?.VerifyAsync(keys, cancellationToken) ?? Task.CompletedTask;
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken) =>
+        _started?.VerifyAsync(keys, waitsFor, cancellationToken) ?? Task.CompletedTask;
 
     // Closing the mirror discards its writes to the worker's topic.
     async Task IOffsetStore.DiscardPendingAsync()

@@ -26,9 +26,9 @@ public interface IOffsetStore
 
     /// <summary>
     /// Fails if the store has lost offsets of these keys, as in a restore of the cluster. A task calls it before each commit: its position is then ahead of
-    /// the records that its topics have, so committing it would skip the lost records.
+    /// the records that its topics have, so committing it would skip the lost records. While a loss is being confirmed, the callback receives the reason.
     /// </summary>
-    internal Task VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) => Task.CompletedTask;
+    internal Task VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Fails the unfinished writes of all callers, including cancelled ones, so that they are not retried. The store remains usable.</summary>
     internal Task DiscardPendingAsync() => Task.CompletedTask;

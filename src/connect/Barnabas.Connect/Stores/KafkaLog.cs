@@ -172,8 +172,8 @@ public sealed class KafkaLog
     }
 
     /// <inheritdoc cref="TruncationWatch.VerifyAsync"/>
-    internal Task VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
-        _watch?.VerifyAsync(keys, cancellationToken) ?? Task.FromException(NotStarted());
+    internal Task VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken) =>
+        _watch?.VerifyAsync(keys, waitsFor, cancellationToken) ?? Task.FromException(NotStarted());
 
     /// <summary>Awaits a write, and reports it as a <see cref="Problem"/> while no write succeeds.</summary>
     /// <param name="write">The write.</param>

@@ -52,7 +52,8 @@ public sealed class KafkaOffsetStore : IOffsetStore
     Task IOffsetStore.DiscardPendingAsync() => _log.DiscardPendingAsync();
 
     /// <inheritdoc/>
-    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) => _log.VerifyAsync(keys, cancellationToken);
+    Task IOffsetStore.VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken) =>
+        _log.VerifyAsync(keys, waitsFor, cancellationToken);
 
     private void OnRecord(byte[]? key, byte[]? value, long offset)
     {

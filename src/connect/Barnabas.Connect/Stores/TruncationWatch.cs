@@ -46,20 +46,20 @@ internal sealed class TruncationWatch(string topic, KafkaLogReader reader, Admin
 
             // The reader reports the errors of its partitions.
             if (stalled.Count > 0)
-                await CompareAsync(stalled, stopping).Ended();
+                await CompareAsync(stalled, waitsFor: null, stopping).Ended();
         }
     }
 
     /// <summary>Waits until the partitions of the keys are known to have every record that this worker has read from them or written to them.</summary>
     /// <exception cref="ConnectException">The topic was truncated.</exception>
     /// <exception cref="KafkaException">Listing the offsets failed with an error that is not retriable.</exception>
-    public async Task VerifyAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken)
+    public async Task VerifyAsync(IReadOnlyList<byte[]> keys, Action<string> waitsFor, CancellationToken cancellationToken)
     {
         List<TopicPartition> partitions =
         [
             .. keys.Select(key => new TopicPartition(topic, Murmur2.PartitionForKey(key, reader.Changes.PartitionCount))).Distinct(),
         ];
-        while (reader.Changes.Loss is null && await CompareAsync(partitions, cancellationToken) is { } error)
+        while (reader.Changes.Loss is null && await CompareAsync(partitions, waitsFor, cancellationToken) is { } error)
         {
             if (!ErrorCodes.IsRetriable(error.ErrorCode))
                 throw error;
@@ -71,7 +71,7 @@ internal sealed class TruncationWatch(string topic, KafkaLogReader reader, Admin
     }
 
     // Returns the error of a partition whose end is unknown.
-    private async Task<KafkaException?> CompareAsync(List<TopicPartition> partitions, CancellationToken cancellationToken)
+    private async Task<KafkaException?> CompareAsync(List<TopicPartition> partitions, Action<string>? waitsFor, CancellationToken cancellationToken)
     {
         for (long? shortSince = null; reader.Changes.Loss is null; await Task.Delay(RetryBackoff, time, cancellationToken))
         {
@@ -80,6 +80,7 @@ internal sealed class TruncationWatch(string topic, KafkaLogReader reader, Admin
             var ends = await admin.ListOffsetsAsync(latest, IsolationLevel.ReadUncommitted, CheckInterval, cancellationToken);
             if (!ends.Any(end => end.Value.IsSuccess && IsShort(end.Value.Value, expected[end.Key])))
                 return ends.Values.Select(end => end.Error).FirstOrDefault(error => error is not null);
+            waitsFor?.Invoke($"the topic {topic}, which lacks committed offsets, as after a restore. If they stay missing, the task restarts");
             if (time.GetElapsedTime(shortSince ??= time.GetTimestamp()) >= ConfirmationTime)
                 onTruncated();
         }

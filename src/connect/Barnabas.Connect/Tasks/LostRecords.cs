@@ -25,7 +25,7 @@ internal sealed record LostRecords(long Count, string LastReason, DateTimeOffset
     public IEnumerable<(string Name, object Value)> ToFields() => [("count", Count), ("last_reason", LastReason), ("last_at", Waiting.Format(LastAt))];
 }
 
-/// <summary>Keeps the losses of tasks beyond their lifetime. Thread-safe. The returned tasks never fail, and end when the change is stored or overdue.</summary>
+/// <summary>Keeps the losses of tasks beyond their lifetime. Thread-safe. Its tasks never fail, and end when the change is stored or overdue.</summary>
 internal interface ILossLedger
 {
     Task AddAsync(ConnectorTaskId task, LostRecords loss);

@@ -114,7 +114,7 @@ internal sealed class SourceOffsetCommitter(
             if (_unwritten.Count > 0)
             {
                 await storeLosses();
-                await store.VerifyAsync([.. _unwritten.Keys.Select(key => key.Bytes)], cancellationToken);
+                await store.VerifyAsync([.. _unwritten.Keys.Select(key => key.Bytes)], waits.CommitStalled, cancellationToken);
                 _isCommitUnconfirmed = true;
                 await SetAsync([.. _unwritten.Select(offset => KeyValuePair.Create(offset.Key.Bytes, offset.Value))]);
                 _isCommitUnconfirmed = false;

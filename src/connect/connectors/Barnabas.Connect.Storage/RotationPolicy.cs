@@ -9,7 +9,7 @@ internal readonly record struct BatchStart(long FirstTimestamp, long Period, lon
 /// <summary>Decides when open files are committed. An interval that is not positive is disabled.</summary>
 internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long ScheduleMs, TimeZoneInfo Zone)
 {
-    /// <summary>The default of <see cref="MaxAgeMs"/> if no setting rotates files by time. Kafka could otherwise delete records before they are stored.</summary>
+    /// <summary>The default of <see cref="MaxAgeMs"/> if no setting rotates files by time. Kafka could otherwise delete unstored records.</summary>
     public const long DefaultMaxAgeMs = TimeSpan.MillisecondsPerHour;
 
     /// <summary>The wall-clock time after its first record at which a batch is committed.</summary>

@@ -22,7 +22,7 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     /// <summary>Whether a NOT NULL column returned null, which means that the table was altered.</summary>
     public bool IsOutdated { get; private set; }
 
-    /// <summary>Receives the column and the text of an infinite or zero date. If it returns true, the date is replaced so that its field keeps its type.</summary>
+    /// <summary>Receives the column and the text of an infinite or zero date. If it returns true, the date is replaced with one of its field's type.</summary>
     internal Func<string, object, bool>? ReplacesSpecialDate { get; set; }
 
     /// <summary>Reads the current row.</summary>

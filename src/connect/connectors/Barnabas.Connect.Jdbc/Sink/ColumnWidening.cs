@@ -11,7 +11,7 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// <summary>Returns the type that a column needs for a value, or null if the value fits. The type also holds every value of the present type.</summary>
 internal delegate string? Widener(object value);
 
-/// <summary>Chooses wider types of the same kind for the columns of PostgreSQL and MySQL. Only a field's declared type can cause a change. Performs no I/O.</summary>
+/// <summary>Chooses wider types of the same kind for the columns of PostgreSQL and MySQL. Only declared types cause changes. Performs no I/O.</summary>
 internal sealed partial class ColumnWidening(bool isMySql, TimeZoneInfo zone)
 {
     private const int MaxTimeDigits = 6;

@@ -48,7 +48,7 @@ internal static class WriteFailures
             _ => false,
         };
 
-    /// <summary>Whether the error can be caused by a row. It is then a bad record, unless <see cref="TableEvolution"/> finds that its table must change.</summary>
+    /// <summary>Whether a row can cause the error. It is then a bad record, unless <see cref="TableEvolution"/> finds that its table must change.</summary>
     public static bool IsRowRejection(Exception error) =>
         error
             is DbException

@@ -28,7 +28,7 @@ internal readonly record struct OffsetRange(
 /// <param name="ResumeOffset">The position of an adopting connector. It is below <see cref="NextOffset"/> while a rewound group fills a gap.</param>
 /// <param name="Extensions">The extensions of all files that the log accounts for, including those of earlier formats.</param>
 /// <param name="HasSuccessor">Whether another connector has resumed after these offsets, and can therefore be ahead.</param>
-/// <param name="Samples">The fingerprints of some records; see <see cref="ReplayCheck"/>. Null for files that 0.3.0 or Confluent's connector has written.</param>
+/// <param name="Samples">The fingerprints of some records; see <see cref="ReplayCheck"/>. Null for the files of 0.3.0 and Confluent's connector.</param>
 internal sealed record Progress(
     int Generation,
     IReadOnlyList<OffsetRange> Stored,

@@ -4,7 +4,7 @@ using Barnabas.Connect.Records;
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
-/// Distinguishes redelivered records from new ones that reuse their offsets, as after a restore or an unclean election. The commit log keeps the fingerprints of a
+/// Tells redelivered records from new ones that reuse their offsets, as after a restore or an unclean election. The commit log keeps the fingerprints of a
 /// sample of the records, which includes the last one. A log only loses its end, so a record that equals its sample also verifies all records before it. If a
 /// sample differs, the records since the last verified one must be stored again. Belongs to one partition's writer, and performs no I/O.
 /// </summary>
