@@ -160,7 +160,7 @@ internal sealed class SinkOffsets
             progress.IsCommitDue = true;
     }
 
-    /// <summary>Forgets the acknowledged offsets of a partition whose log was truncated.</summary>
+    /// <summary>Discards the acknowledged offsets of a partition whose log was truncated.</summary>
     public void OnTruncated(TopicPartition partition) => _partitions[partition].Acknowledged = AcknowledgedRanges.None;
 
     /// <summary>Records that a commit is sent. It may be applied even if it fails.</summary>

@@ -12,8 +12,6 @@ namespace Barnabas.Connect.Elasticsearch.Bulk;
 internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTaskContext context)
 {
     // A router can name a new index for every hour.
-    private const int MaxKnown = 10_000;
-
     // A write re-creates a deleted index without a mapping, and its response does not show that.
     private static readonly TimeSpan MappingLifetime = TimeSpan.FromSeconds(1);
 
@@ -63,11 +61,11 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
             {
                 // The index has another owner or a limit, and may still accept the documents.
                 SearchLogMessages.MappingNotExtended(context.Logger, change.Index, error.Message);
-                Remember(_rejected, change);
+                _rejected.AddBounded((change.Index, change.Schema));
             }
         }
 
-        Remember(_known, change);
+        _known.AddBounded((change.Index, change.Schema));
     }
 
     /// <summary>Returns the mapping of an index, which it creates if necessary.</summary>
@@ -93,13 +91,6 @@ internal sealed class IndexSetup(SinkConfig config, SearchClient client, SinkTas
     /// <exception cref="DestinationException">The request failed.</exception>
     public Task PutMappingAsync(string index, JsonObject mapping, CancellationToken cancellationToken) =>
         PutAsync($"{Uri.EscapeDataString(index)}/_mapping?write_index_only=true", mapping, cancellationToken);
-
-    private static void Remember(HashSet<(string Index, Schema? Schema)> set, Change change)
-    {
-        if (set.Count >= MaxKnown)
-            set.Clear();
-        set.Add((change.Index, change.Schema));
-    }
 
     // An alias can have several indexes, and a rollover raises the number in the name.
     private static JsonObject NewestMapping(JsonElement indexes) =>

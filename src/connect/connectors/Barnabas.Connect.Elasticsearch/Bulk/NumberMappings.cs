@@ -7,8 +7,6 @@ namespace Barnabas.Connect.Elasticsearch.Bulk;
 /// <summary>Maps the numeric fields of schemaless documents before the server sees their first values. Belongs to one task.</summary>
 internal sealed class NumberMappings(IndexSetup indexes, SinkTaskContext context)
 {
-    private const int MaxKnown = 10_000;
-
     private readonly Dictionary<string, NumberScan> _scans = [];
     private readonly NumberScan _unknown = new(MappedField.Of([]));
     private readonly HashSet<(string Index, string Path)> _reported = [];
@@ -38,16 +36,9 @@ internal sealed class NumberMappings(IndexSetup indexes, SinkTaskContext context
         scan.Scan(change.Source!, learns: false);
         if (scan.Unmapped.Count > 0 && !_refused.Contains(KeyOf(scan, change.Index)))
             scan = await ExtendAsync(changes, position, cancellationToken);
-        if (scan.Truncated is { } path && Remember(_reported, (change.Index, path)))
+        if (scan.Truncated is { } path && _reported.AddBounded((change.Index, path)))
             SearchLogMessages.FractionTruncated(context.Logger, path, change.Index, change.Record.FormatLocation());
         return scan.Rounded;
-    }
-
-    private static bool Remember<T>(HashSet<T> set, T entry)
-    {
-        if (set.Count >= MaxKnown)
-            set.Clear();
-        return set.Add(entry);
     }
 
     private static (string Index, string Paths) KeyOf(NumberScan scan, string index) => (index, string.Join('\n', scan.Unmapped));
@@ -71,8 +62,8 @@ internal sealed class NumberMappings(IndexSetup indexes, SinkTaskContext context
                 return scan;
             if (refusal is not null && scan.Unmapped.Count < paths.Count)
                 return await ExtendAsync(changes, position, cancellationToken);
-            Remember(_refused, KeyOf(scan, index));
-            if (refusal is not null && Remember(_reported, (index, "")))
+            _refused.AddBounded(KeyOf(scan, index));
+            if (refusal is not null && _reported.AddBounded((index, "")))
                 SearchLogMessages.MappingNotExtended(context.Logger, index, refusal);
             return scan;
         }
@@ -80,7 +71,7 @@ internal sealed class NumberMappings(IndexSetup indexes, SinkTaskContext context
         {
             // The user may still write documents.
             SearchLogMessages.MappingNotExtended(context.Logger, index, error.Message);
-            Remember(_forbidden, index);
+            _forbidden.AddBounded(index);
             return _unknown;
         }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Elasticsearch.Documents;
 
@@ -9,7 +10,6 @@ namespace Barnabas.Connect.Elasticsearch.Documents;
 /// </summary>
 internal sealed class NumberScan(MappedField root)
 {
-    private const long MaxExactDouble = 1L << 53;
     private const int MaxNameLength = 256;
 
     // Elasticsearch maps an array of this many fractions as a vector.
@@ -83,7 +83,7 @@ internal sealed class NumberScan(MappedField root)
         reader.TokenType != JsonTokenType.Number ? Kind.Other
         : reader.ValueSpan.ContainsAny(".eE"u8) ? Kind.Fraction
         : !reader.TryGetInt64(out var number) ? Kind.BeyondLong
-        : number is >= -MaxExactDouble and <= MaxExactDouble ? Kind.SmallInteger
+        : number is >= -InferredTypes.MaxExactDouble and <= InferredTypes.MaxExactDouble ? Kind.SmallInteger
         : Kind.LargeInteger;
 
     // The reader is a copy, so the caller's does not advance.

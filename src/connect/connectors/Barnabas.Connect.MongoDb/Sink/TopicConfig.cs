@@ -31,17 +31,17 @@ internal sealed class TopicConfig
         _unchanged = new UnchangedFields(new UnchangedValue(values.GetString(UnchangedValue.Key)));
         _convertsTimes = values.GetBoolean("numeric.times.as.dates");
         TimeSeries = TimeSeriesConfig.Create(values, time);
-        var ids = _ids = new IdStrategy(values, time);
+        _ids = new IdStrategy(values, time);
         TruncationHandling =
             _cdc is not null || values.GetBoolean("delete.on.null.values") ? TruncationHandling.Apply
-            : ids.UsesOnlyKey ? TruncationHandling.Skip
+            : _ids.UsesOnlyKey ? TruncationHandling.Skip
             : TruncationHandling.Store;
-        _processors = PostProcessors.Create(values, ids, Warnings);
+        _processors = PostProcessors.Create(values, _ids, Warnings);
         if (TimeSeries is { ConvertsTime: true })
             _processors.Add(document => TimeSeries.ConvertTime(document, roundings));
         else if (values.IsGiven(EpochUnit.Key))
             Warnings.Add($"{EpochUnit.Key} has no effect without timeseries.timefield.auto.convert.");
-        _strategy = new WriteModelStrategy(values, ids, TimeSeries is not null, time);
+        _strategy = new WriteModelStrategy(values, _ids, TimeSeries is not null, time);
         MaxBatchSize = values.GetInt("max.batch.size") is > 0 and var size ? size : int.MaxValue;
         IsOrdered = values.GetBoolean("bulk.write.ordered");
         RateLimit = (values.GetInt("rate.limiting.every.n"), values.GetMilliseconds("rate.limiting.timeout"));

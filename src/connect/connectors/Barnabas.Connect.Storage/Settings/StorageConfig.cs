@@ -54,7 +54,7 @@ internal sealed class StorageConfig
         OpenHive = _values.GetBoolean("hive.integration") ? HiveSettings.Parse(_values, ClassName("format.class"), Partitioner, Layout, address) : null;
         IgnoresTombstones = Word("behavior.on.null.values") == "ignore";
         MemoryBytes = _values.GetLong("buffer.memory.bytes");
-        IsMemorySet = _values.Originals.ContainsKey("buffer.memory.bytes");
+        IsMemorySet = _values.IsGiven("buffer.memory.bytes");
     }
 
     public SinkFlavor Flavor { get; }
