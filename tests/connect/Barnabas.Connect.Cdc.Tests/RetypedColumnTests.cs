@@ -1,12 +1,11 @@
-using System.Text.RegularExpressions;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.Jdbc.Sink;
 using Barnabas.Connect.Testing;
 
 namespace Barnabas.Connect.Cdc.Tests;
 
-/// <summary>A sink that restarts around a column's change between a number and a time does not see the change, so it only warns.</summary>
-public sealed partial class RetypedColumnTests(Servers servers)
+/// <summary>A sink that restarts around a column's change between a number and a time writes no row until the column is changed.</summary>
+public sealed class RetypedColumnTests(Servers servers)
 {
     [Theory]
     [InlineData("postgres", "bigint", "alter v type timestamp using '2024-05-04 12:00:00'", "'2025-01-02 03:04:05'")]
@@ -38,28 +37,22 @@ public sealed partial class RetypedColumnTests(Servers servers)
         await sink.CreateTopicAsync("t", 1);
         await Task.WhenAll(source.ConfigureAsync(sourceConfig), sink.ConfigureAsync(sinkConfig));
         await RelayAsync(0, 1);
-        await AwaitEqualAsync("id, v");
+        await AwaitEqualAsync();
 
         await sink.RestartAsync();
         await database.QueryAsync($"alter table t {change}; insert into t values (2, {value})");
-        await RelayAsync(1, 2);
-        await AwaitEqualAsync("id");
-        await sink.WaitUntilAsync("the sink warns", () =>
-            sink.Status?.Tasks.GetValueOrDefault(0)?.Trace?.Contains("column v", StringComparison.Ordinal) == true
-        );
-        await source.WaitUntilAsync("the table is reported", () => source.Status?.Tasks.GetValueOrDefault(0)?.Trace is not null);
-        foreach (var groups in Setting().Matches(source.Status!.Tasks[0].Trace!).Select(match => match.Groups))
-            (groups[3].Value == "the sink" ? sinkConfig : sourceConfig)[groups[1].Value] = groups[2].Value;
-        await sink.ConfigureAsync(sinkConfig);
-        await source.ConfigureAsync(sourceConfig);
-        await RelayAsync(2, 4);
+
+        // The insert, and the automatic copy of both rows.
+        await RelayAsync(1, 4);
         string? advice = null;
         await sink.WaitUntilAsync("the sink has the SQL", () =>
             (advice = sink.Status?.Tasks.GetValueOrDefault(0)?.Waiting?.Reason)?.Contains("again: ", StringComparison.Ordinal) == true
         );
+        Assert.Contains("column v", advice, StringComparison.Ordinal);
+        Assert.Equal(["1"], await copy.QueryAsync("select id from orders"));
         await copy.QueryAsync(advice!.Split("again: ")[1]);
 
-        await AwaitEqualAsync("id, v");
+        await AwaitEqualAsync();
 
         async Task RelayAsync(int start, int end) =>
             await sink.ProduceAsync(
@@ -68,15 +61,12 @@ public sealed partial class RetypedColumnTests(Servers servers)
                     .Select(record => new ProducerRecord<byte[]?, byte[]?>("t", record.Key, record.Value))
             );
 
-        async Task AwaitEqualAsync(string columns)
+        async Task AwaitEqualAsync()
         {
-            var rows = (await database.Server.RunAsync(database.Name, $"select {columns} from t order by id")).EnsureSuccess().Lines;
-            await sink.WaitUntilAsync($"the sink has the same {columns}", async () =>
-                (await copy.Server.RunAsync(copy.Name, $"select {columns} from orders order by id")).Lines.SequenceEqual(rows)
+            var rows = (await database.Server.RunAsync(database.Name, "select id, v from t order by id")).EnsureSuccess().Lines;
+            await sink.WaitUntilAsync("the sink has the same rows", async () =>
+                (await copy.Server.RunAsync(copy.Name, "select id, v from orders order by id")).Lines.SequenceEqual(rows)
             );
         }
     }
-
-    [GeneratedRegex(@"set (\S+)=(\w+) on (the sink|this connector)")]
-    private static partial Regex Setting();
 }
