@@ -17,12 +17,15 @@ public sealed class StoredOffsetTests
         await using var server = new PostgreSqlServer();
         var database = await CreateShopAsync(server, "create database shop; create user shop superuser password 's3cret';");
 
+        // The offset records how each table is published, so the publication must be the one that the data set's connector created.
+        var scope = name is "cdc-1" or "cdc-2" ? "all tables" : "table items";
+
         // The slot still has the rows that were delivered, and the next row is the first change after the stored position.
         var position = $"'0/0'::pg_lsn + {offset["lsn"]}";
         await database.QueryAsync(
             $"""
             {Table}
-            create publication dbz_publication for all tables;
+            create publication dbz_publication for {scope};
             select pg_create_logical_replication_slot('shop', 'pgoutput');
             insert into items values (1, 'copied'), (2, 'streamed');
             """

@@ -39,7 +39,12 @@ public sealed class TruncationTests(MySqlServer server)
                     : task.Records is { Skipped: 1, LastSkipReason: { } text } && text.Contains(reason, StringComparison.Ordinal)
             )
         );
-        Assert.Equal(reason is not null && settings != "delete.enabled=false", connect.Status!.Tasks.Values.Any(ReportsDifference));
+
+        // The counts are read from the task, and the report follows through the herder.
+        var differs = reason is not null && settings != "delete.enabled=false";
+        if (differs)
+            await connect.WaitUntilAsync("the status reports the difference", () => connect.Status!.Tasks.Values.Any(ReportsDifference));
+        Assert.Equal(differs, connect.Status!.Tasks.Values.Any(ReportsDifference));
     }
 
     [Fact]

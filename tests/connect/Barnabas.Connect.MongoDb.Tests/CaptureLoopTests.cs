@@ -78,7 +78,7 @@ public sealed class CaptureLoopTests(MongoServer server)
         {
             await task.PutAsync([record], token);
             _sources = [new CapturingConnector("source", source)];
-            await task.PutAsync([record], token);
+            await task.PutAsync([record with { Offset = 1 }], token);
             await task.PutAsync([], token);
             return null;
         }
