@@ -59,6 +59,7 @@ internal static class VerbCatalog
         new("console", null, "runs the web console for a cluster", () => new ConsoleVerb(), "")
         {
             SpecifiesBrokers = arguments => arguments.Any(argument => argument.Split('=')[0] == "--clusters"),
+            IsClientTool = false,
         },
         new(
             "topics",
@@ -252,11 +253,15 @@ internal static class VerbCatalog
             () => new LeaderElectionVerb(preferredOnly: true),
             ""
         ),
-        new("replica-verification", "kafka-replica-verification", "compares the replicas of partitions", () => new ReplicaVerificationVerb()),
+        new("replica-verification", "kafka-replica-verification", "compares the replicas of partitions", () => new ReplicaVerificationVerb())
+        {
+            IsClientTool = true,
+        },
         new("reassign-partitions", "kafka-reassign-partitions", "moves replicas between brokers and log directories", () => new ReassignPartitionsVerb(), ""),
-        new("streams-application-reset", "kafka-streams-application-reset", "resets a Streams application to reprocess its input", () =>
-            new StreamsResetVerb()
-        ),
+        new("streams-application-reset", "kafka-streams-application-reset", "resets a Streams application to reprocess its input", () => new StreamsResetVerb())
+        {
+            IsClientTool = true,
+        },
         new("demo", null, "runs a complete demo system: fms (factory monitoring)", () => new DemoVerb(), Commands: ["fms"]),
         new("fms", null, "runs the factory monitoring components, failure drill and benchmarks", () => new FmsVerb(), Commands: FmsVerb.Names),
         new("completion", null, "prints completion for bash, zsh or fish", () => new CompletionVerb()),

@@ -31,4 +31,7 @@ internal sealed record VerbEntry(
 {
     /// <summary>Whether the command accepts --bootstrap-server.</summary>
     public bool HasBroker => Subject is not null || BrokerPrecedesSubcommand is not null;
+
+    /// <summary>Whether the command uses the file of BARNABAS_COMMAND_CONFIG. A server does not.</summary>
+    public bool IsClientTool { get; init; } = Subject is not null || BrokerPrecedesSubcommand is not null;
 }

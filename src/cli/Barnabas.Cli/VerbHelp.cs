@@ -1,13 +1,11 @@
 using System.Text;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli;
 
 /// <summary>Builds <c>barnabas --help</c>: the basic commands with summaries, then the rest by category. Fits an 80x40 terminal.</summary>
 internal static class VerbHelp
 {
-    private const int Width = 80;
-
     /// <summary>All commands, by category.</summary>
     public static IReadOnlyList<(string Title, IReadOnlyList<string> Verbs)> Groups { get; } =
     [
@@ -67,10 +65,5 @@ internal static class VerbHelp
         return text.ToString();
     }
 
-    private static void Row(StringBuilder text, string left, string right, int width)
-    {
-        var lines = OptionHelp.Wrap(right, Width - 2 - width);
-        for (var at = 0; at < lines.Count; at++)
-            text.AppendLine("  " + (at == 0 ? left : "").PadRight(width) + lines[at].Trim());
-    }
+    private static void Row(StringBuilder text, string left, string right, int width) => text.Append(ArgumentPage.Row("  " + left, right, 2 + width));
 }

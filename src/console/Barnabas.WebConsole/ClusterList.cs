@@ -40,7 +40,7 @@ internal sealed partial class ClusterList : IDisposable
     )
     {
         if (properties.Keys.FirstOrDefault(key => key is not (UserKey or PasswordKey) && !ClusterKey().IsMatch(key)) is { } unknown)
-            throw new ConfigException($"{unknown} is not a setting of the console. The settings are clusters.N.*, {UserKey} and {PasswordKey}.");
+            throw new ConfigException($"{unknown} is unknown. The settings are clusters.N.*, {UserKey} and {PasswordKey}.");
         var account = ReadAccount(properties);
         var numbers = properties.Keys.Select(key => ClusterKey().Match(key)).Where(match => match.Success).Select(match => match.Groups[1].Value);
         var list = new ClusterList();
@@ -85,7 +85,8 @@ internal sealed partial class ClusterList : IDisposable
         return taken.ToDictionary(pair => pair.Key[prefix.Length..], pair => pair.Value, StringComparer.Ordinal);
     }
 
-    private static (Uri? Url, TlsContext? Tls) ReadConnect(string prefix, Dictionary<string, string> properties, TimeProvider time)
+    /// <summary>Reads the settings of a Connect worker, from whose keys the prefix has been removed.</summary>
+    internal static (Uri? Url, TlsContext? Tls) ReadConnect(string prefix, Dictionary<string, string> properties, TimeProvider time)
     {
         if (properties.Count == 0)
             return (null, null);
@@ -93,7 +94,7 @@ internal sealed partial class ClusterList : IDisposable
         if (!Uri.TryCreate(text?.Trim().TrimEnd('/') + "/", UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
             throw new ConfigException($"{prefix}url must be a URL such as http://connect:8083. Percent-encode special characters in a password.");
         if (properties.Keys.FirstOrDefault(key => !key.StartsWith("ssl.", StringComparison.Ordinal) || !ConfigDefinitions.Admin.Contains(key)) is { } unknown)
-            throw new ConfigException($"{prefix}{unknown} is not a setting of the console. The settings for Kafka Connect are url and ssl.*.");
+            throw new ConfigException($"{prefix}{unknown} is unknown. The settings for Kafka Connect are url and ssl.*.");
         try
         {
             return (url, properties.Count == 0 ? null : new TlsContext(new(properties.GetValueOrDefault), time, NullLogger.Instance));

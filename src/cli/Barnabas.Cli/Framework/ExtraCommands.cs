@@ -1,6 +1,8 @@
+using Barnabas.Cli.Framework.Arguments;
+
 namespace Barnabas.Cli.Framework;
 
-/// <summary>Subcommands that Barnabas adds to a Kafka tool. Only <c>barnabas COMMAND</c> has them, so the script's usage stays identical to Kafka's.</summary>
+/// <summary>Subcommands that Barnabas adds to a Kafka tool. Only <c>barnabas COMMAND</c> has them; the tool's script does not.</summary>
 internal static class ExtraCommands
 {
     public static IReadOnlyList<VerbEntry> Of(VerbEntry entry, string invokedAs) => invokedAs == entry.Name && entry.Extras is { } extras ? extras : [];
@@ -34,6 +36,6 @@ internal static class ExtraCommands
     /// <summary>Returns the text to append to a command's usage. It is empty unless the arguments request the top-level usage.</summary>
     public static string Help(IReadOnlyList<string> arguments) =>
         arguments is [_] or [_, "--help" or "-h"] && VerbCatalog.TryFind(arguments[0], out var entry) && Of(entry, arguments[0]) is { Count: > 0 } extras
-            ? $"\nadditional commands of barnabas {entry.Name}:\n{string.Concat(extras.Select(extra => $"    {extra.Name, -21}{extra.Summary}\n"))}"
+            ? $"\nadditional commands of barnabas {entry.Name}:\n{string.Concat(extras.Select(extra => ArgumentPage.Row("    " + extra.Name, extra.Summary)))}"
             : "";
 }

@@ -1,8 +1,10 @@
+using Barnabas.Cli.Framework.Connections;
+
 namespace Barnabas.Cli.Framework;
 
 /// <summary>
 /// Expands <c>barnabas topics create orders --partitions 3</c> to <c>--create --topic orders --partitions 3</c>. The first positional argument is the action
-/// and the second is its target. The broker defaults to localhost.
+/// and the second is its target. The broker defaults to localhost, unless there is a <see cref="ConnectionFile"/>.
 /// </summary>
 internal static class PositionalArguments
 {
@@ -18,7 +20,7 @@ internal static class PositionalArguments
             if (arguments.Count > 1 && IsPositional(arguments[1]) && subject.Length > 0)
                 arguments.Insert(1, "--" + subject);
         }
-        if (arguments.Exists(SpecifiesBrokers) || entry.SpecifiesBrokers?.Invoke(arguments) == true)
+        if (ConnectionFile.Current is not null || arguments.Exists(SpecifiesBrokers) || entry.SpecifiesBrokers?.Invoke(arguments) == true)
             return;
         arguments.InsertRange(entry.BrokerPrecedesSubcommand == true ? 0 : arguments.Count, [BootstrapServer, LocalNode.DefaultAddress]);
     }

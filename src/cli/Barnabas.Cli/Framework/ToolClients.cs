@@ -1,4 +1,5 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
@@ -19,13 +20,23 @@ internal static class ToolClients
     public static Dictionary<string, string> LoadProperties(string? path) =>
         path is null ? new Dictionary<string, string>(StringComparer.Ordinal) : ConfigFile.Load(path);
 
+    /// <summary>Loads the Kafka client's part of a <c>--command-config</c> file, which may also describe the controllers, Connect and the registry.</summary>
+    /// <exception cref="VerbException">There is no such file.</exception>
+    public static Dictionary<string, string> LoadClientProperties(string? path)
+    {
+        var properties = LoadProperties(path).Where(pair => !ServiceSettings.IsServiceKey(pair.Key)).ToDictionary(StringComparer.Ordinal);
+        if (properties.ContainsKey("bootstrap.servers"))
+            properties.Remove("bootstrap.controllers");
+        return properties;
+    }
+
     /// <summary>An admin client.</summary>
     public static AdminClient Admin(VerbContext context, string? bootstrapServers, string? configFile, string? bootstrapControllers = null) =>
         new(AdminOptions(bootstrapServers, configFile, bootstrapControllers), ToolEnvironment.Of(context));
 
     public static AdminClientOptions AdminOptions(string? bootstrapServers, string? configFile, string? bootstrapControllers = null)
     {
-        var properties = LoadProperties(configFile);
+        var properties = LoadClientProperties(configFile);
         if (bootstrapServers is not null)
             properties["bootstrap.servers"] = bootstrapServers;
         if (bootstrapControllers is not null)
@@ -38,7 +49,7 @@ internal static class ToolClients
     }
 
     /// <summary>Creates an admin client from the standard connection options.</summary>
-    public static AdminClient Admin(VerbContext context, OptionSet options, OptionSpec bootstrapServer, OptionSpec commandConfig) =>
+    public static AdminClient Admin(VerbContext context, ArgumentSet options, Argument bootstrapServer, Argument commandConfig) =>
         Admin(context, options.ValueOf(bootstrapServer), options.ValueOf(commandConfig));
 
     /// <summary>

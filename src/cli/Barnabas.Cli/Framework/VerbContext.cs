@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Configuration;
 using Barnabas.Server;
 using Barnabas.Server.Processes;
@@ -29,6 +30,9 @@ internal sealed class VerbContext : HostContext
             return near.StartsWith("..", StringComparison.Ordinal) ? Launcher : near;
         }
     }
+
+    /// <summary>The path of the client tools' <see cref="ConnectionFile"/>, or null.</summary>
+    public string? ConnectionFilePath { get; init; }
 
     /// <summary>Receives rows instead of <see cref="HostContext.Out"/> if <c>--json</c> was specified; otherwise null.</summary>
     public JsonListing? Listing { get; set; }
@@ -79,6 +83,7 @@ internal sealed class VerbContext : HostContext
             Launcher = launcher!,
             LogDirectory = Environment.GetEnvironmentVariable("LOG_DIR") ?? Path.Combine(logs, "logs"),
             IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not "dumb",
+            ConnectionFilePath = Environment.GetEnvironmentVariable(ConnectionFile.Variable) is { Length: > 0 } file ? file : null,
             Stop = stop,
             BeginExit = exiting.Cancel,
             StallWarningDelay = TimeSpan.FromSeconds(3.5),

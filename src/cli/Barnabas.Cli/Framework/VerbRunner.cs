@@ -1,3 +1,4 @@
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Configuration;
 using Barnabas.Metadata.Formatting;
@@ -21,7 +22,7 @@ internal static class VerbRunner
         {
             await FlushAsync(context);
             (usage.ToStandardError ? context.Error : context.Out).Write(usage.Message + ExtraCommands.Help(arguments));
-            context.WriteHint(Hints.For(FailureCauses.Find(usage)));
+            context.WriteHint(usage.Hint ?? Hints.For(FailureCauses.Find(usage)));
             return usage.ExitCode;
         }
         catch (Exception error) when (Environment.GetEnvironmentVariable("BARNABAS_TRACE") is not "1")
@@ -57,7 +58,9 @@ internal static class VerbRunner
         if (entry.Name is not ("stop" or "server-stop" or "zookeeper-server-stop" or "completion" or "dump-log" or "metadata-shell" or "storage"))
             JvmSecurityProperties.Check(JvmOptions.Current, Environment.GetEnvironmentVariable(JvmSecurityProperties.IgnoreVariable));
         var rest = arguments.Skip(1).ToList();
+        var connectionFile = entry.IsClientTool ? context.ConnectionFilePath : null;
         entry = ExtraCommands.Take(ExtraCommands.Of(entry, arguments[0]), rest) ?? entry;
+        ConnectionFile.Current = connectionFile is null ? null : new ConnectionFile(connectionFile, entry.Name, context.Error);
         if (!arguments[0].StartsWith("kafka-", StringComparison.Ordinal))
         {
             PositionalArguments.Translate(entry, rest);
@@ -80,7 +83,10 @@ internal static class VerbRunner
         {
             VerbException verb => (verb.Message, verb.ExitCode),
             OperationCanceledException when context.Stop.IsCancellationRequested => ("", 130),
-            ConfigException invalid when ConfigFile.FindSourceOf(invalid, arguments) is { } file => ($"{file}: {invalid.Message}", 1),
+            ConfigException invalid when ConfigFile.FindSourceOf(invalid, [.. arguments, context.ConnectionFilePath ?? ""]) is { } file => (
+                $"{file}: {invalid.Message}",
+                1
+            ),
             HostException or OperationException or KafkaException or ConfigException or FormatterException or TimeoutException => (error.Message, 1),
             UnauthorizedAccessException or IOException => (error.Message, 1),
             _ => ($"{error.GetType().Name}: {error.Message} (set BARNABAS_TRACE=1 for a stack trace)", 1),

@@ -4,6 +4,7 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs;
 
@@ -110,10 +111,14 @@ internal sealed partial class CompletionVerb : Verb
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.Stop);
             limit.CancelAfter(LookupTimeout);
+            var address = PositionalArguments.BrokerOf(words);
+            var options =
+                address is null && context.ConnectionFilePath is { } file
+                    ? ToolClients.AdminOptions(null, file)
+                    : new AdminClientOptions { BootstrapServers = [.. (address ?? LocalNode.DefaultAddress).Split(',')] };
             await using var admin = new AdminClient(
-                new AdminClientOptions
+                options with
                 {
-                    BootstrapServers = [.. (PositionalArguments.BrokerOf(words) ?? LocalNode.DefaultAddress).Split(',')],
                     RequestTimeout = LookupTimeout,
                     ApiTimeout = LookupTimeout,
                 },
@@ -125,7 +130,7 @@ internal sealed partial class CompletionVerb : Verb
                     : (await admin.ListGroupsAsync([], [], cancellationToken: limit.Token)).Select(group => group.GroupId);
             return names.Where(name => name.StartsWith(words[^1], StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         }
-        catch (Exception error) when (error is KafkaException or ConfigException or OperationCanceledException)
+        catch (Exception error) when (error is KafkaException or ConfigException or HostException or OperationCanceledException)
         {
             // If the broker is unreachable, offer no completions and print no error.
             return [];
@@ -150,7 +155,7 @@ internal sealed partial class CompletionVerb : Verb
         return help.ToString();
     }
 
-    // A dot can be part of a name (--consumer.config), but a trailing dot ends a sentence. A trailing hyphen marks a name split across lines.
+    // A dot can be part of a name (--consumer.config), but a trailing dot ends a sentence. A trailing hyphen marks a prefix.
     [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*(?![\w-]|\.\w)")]
     private static partial Regex OptionPattern();
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Configuration;
@@ -12,14 +12,14 @@ internal static class ToolOptions
 {
     /// <summary>Throws if both a deprecated option and its replacement are specified.</summary>
     /// <exception cref="OptionException">Both are given.</exception>
-    public static void ForbidTogether(this OptionSet options, OptionSpec first, OptionSpec second)
+    public static void ForbidTogether(this ArgumentSet options, Argument first, Argument second)
     {
         if (options.Has(first) && options.Has(second))
-            throw new OptionException($"Options --{first.Names[0]} and --{second.Names[0]} cannot be specified together.");
+            throw new OptionException($"Options {first.Names[0]} and {second.Names[0]} cannot be specified together.");
     }
 
     /// <exception cref="OptionException">Both options or neither are given.</exception>
-    public static void RequireOne(this OptionSet options, OptionSpec first, OptionSpec second)
+    public static void RequireOne(this ArgumentSet options, Argument first, Argument second)
     {
         if (options.Has(first) == options.Has(second))
             throw new OptionException($"Exactly one of the following arguments is required: {first}, {second}");
@@ -27,7 +27,7 @@ internal static class ToolOptions
 
     /// <summary>Parses the option's value as a regular expression that must match a whole topic name.</summary>
     /// <exception cref="VerbException">The regular expression is invalid.</exception>
-    public static Regex TopicPatternOf(this OptionSet options, OptionSpec option)
+    public static Regex TopicPatternOf(this ArgumentSet options, Argument option)
     {
         var text = options.Required(option);
         try
@@ -42,7 +42,7 @@ internal static class ToolOptions
 
     /// <summary>Copies an option's value to a property. The option's default does not override an existing property.</summary>
     /// <exception cref="OptionException">A numeric option has an invalid value.</exception>
-    public static void Merge(this OptionSet options, Dictionary<string, string> properties, string name, OptionSpec option, bool isNumber = true)
+    public static void Merge(this ArgumentSet options, Dictionary<string, string> properties, string name, Argument option, bool isNumber = true)
     {
         if (!options.Has(option) && (option.Default is null || properties.ContainsKey(name)))
             return;
@@ -74,5 +74,5 @@ internal static class ToolOptions
     }
 
     /// <summary>Returns the option's value as an int, or null if unset.</summary>
-    public static int? IntOrNull(this OptionSet options, OptionSpec option) => options.Has(option) ? options.IntOf(option) : null;
+    public static int? IntOrNull(this ArgumentSet options, Argument option) => options.Has(option) ? options.IntOf(option) : null;
 }

@@ -38,7 +38,6 @@ public sealed record OffsetReset
     public static OffsetReset Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        const string byDuration = "by_duration:";
         switch (text.ToLowerInvariant())
         {
             case "earliest":
@@ -49,17 +48,9 @@ public sealed record OffsetReset
                 return None;
         }
 
-        try
-        {
-            if (text.StartsWith(byDuration, StringComparison.OrdinalIgnoreCase) && XmlConvert.ToTimeSpan(text[byDuration.Length..]) is { Ticks: >= 0 } duration)
-                return By(duration);
-        }
-        catch (FormatException)
-        {
-            // Reported below like any other invalid value.
-        }
-
-        throw new ConfigException("auto.offset.reset", text, "String must be one of: latest, earliest, none, by_duration:PnDTnHnMn.nS");
+        return IsoDuration.OfResetStrategy(text) is { } duration
+            ? By(duration)
+            : throw new ConfigException("auto.offset.reset", text, "String must be one of: latest, earliest, none, by_duration:PnDTnHnMn.nS");
     }
 
     /// <summary>Returns the timestamp to send in ListOffsets.</summary>

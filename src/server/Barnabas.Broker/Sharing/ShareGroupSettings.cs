@@ -2,6 +2,7 @@ using System.Globalization;
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Replication;
+using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Groups;
 using Barnabas.Metadata.Controller;
@@ -42,15 +43,11 @@ internal sealed class ShareGroupSettings(MetadataCache metadata, DynamicBrokerCo
         var strategy = GroupOverrides(groupId).GetValueOrDefault("share.auto.offset.reset", "latest").Trim();
         if (strategy.Equals("earliest", StringComparison.OrdinalIgnoreCase))
             return log.LogStartOffset;
-        const string byDuration = "by_duration:";
-        if (!strategy.StartsWith(byDuration, StringComparison.OrdinalIgnoreCase))
+        if (IsoDuration.OfResetStrategy(strategy) is not { } duration)
             return log.HighWatermark;
-        var since = now - System.Xml.XmlConvert.ToTimeSpan(strategy[byDuration.Length..]);
-        return (await replicas.FindByTimestampAsync(partition, since.ToUnixTimeMilliseconds(), timeoutMs: 0, CancellationToken.None))?.Offset
-            ?? throw new KafkaException(
-                ErrorCode.OffsetNotAvailable,
-                $"Offset for timestamp {since.ToUnixTimeMilliseconds()} not found for topic partition: {log.TopicPartition}"
-            );
+        var since = IsoDuration.Before(now, duration);
+        return (await replicas.FindByTimestampAsync(partition, since, timeoutMs: 0, CancellationToken.None))?.Offset
+            ?? throw new KafkaException(ErrorCode.OffsetNotAvailable, $"Offset for timestamp {since} not found for topic partition: {log.TopicPartition}");
     }
 
     private IReadOnlyDictionary<string, string> GroupOverrides(string groupId) =>

@@ -30,11 +30,21 @@ public sealed class ArgumentParserTests
         Assert.True(call.Has(_standalone));
     }
 
+    [Fact]
+    public void A_unique_prefix_selects_a_subcommand_or_an_option() => Assert.Equal("x", _parser.Parse(["form", "--conf", "x"]).ValueOf(_config));
+
+    [Theory]
+    [InlineData("formet", "Did you mean format?")]
+    [InlineData("format --standlaone", "Did you mean --standalone?")]
+    public void A_misspelling_gets_a_suggestion(string line, string hint) =>
+        Assert.Equal(hint, Assert.Throws<ArgumentError>(() => _parser.Parse(line.Split(' '))).Hint);
+
     [Theory]
     [InlineData("", "tool: error: too few arguments")]
-    [InlineData("frmt", "tool: error: invalid choice: 'frmt' (choose from 'format', 'info')\n\nDid you mean:\n\tformat")]
+    [InlineData("frmt", "tool: error: invalid choice: 'frmt' (choose from 'format', 'info')")]
     [InlineData("--no-such-flag", "tool: error: unrecognized arguments: '--no-such-flag'")]
     [InlineData("format", "tool: error: argument --config/-c is required")]
+    [InlineData("format -c x --standalone=false", "tool: error: argument --standalone/-s: ignored explicit argument 'false'")]
     [InlineData("format -c", "tool: error: argument --config/-c: expected one argument")]
     [InlineData("format -c x -s -N", "tool: error: argument --none/-N: not allowed with argument --standalone/-s")]
     public void Parse_rejects_invalid_arguments_with_argparse4j_messages(string line, string text) =>

@@ -66,7 +66,7 @@ public sealed partial class CommandReferenceTests
     [GeneratedRegex("perf-consumer-[0-9]+")]
     private static partial Regex RandomGroupId();
 
-    // Help in argparse4j's format indents subcommands by four spaces.
+    // Help indents subcommands by four spaces.
     [GeneratedRegex("^(?: {4}| {2}(?=[a-z-]+: Run ))([a-z][a-zA-Z-]+)(?:  |$|: Run )", RegexOptions.Multiline)]
     private static partial Regex Subcommand();
 }

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Configuration;
@@ -42,7 +42,7 @@ public sealed class KafkaUiVariablesTests
         var warning = ContainerStart.Read(host, ContainerRoles.Detect(host, "/data"), "/data").Warning;
         Assert.Matches("AUTH_TYPE.*KAFKA_CLUSTERS_0_READONLY.*BARNABAS_ROLE=console", warning);
 
-        var parser = new OptionParser("start");
+        var parser = new ArgumentParser("start");
         var console = new NodeConsoleOptions(parser);
         Assert.NotNull(console.Read(parser.Parse([]), TimeProvider.System, Host(variable)));
         Assert.Null(console.Read(parser.Parse([]), TimeProvider.System, host));

@@ -24,7 +24,18 @@ internal sealed record VerbRun(int Status, string Out, string Error)
     /// <summary>Runs a command that explains a wait after a second.</summary>
     public static Task<VerbRun> RunImpatientlyAsync(string[] arguments) => RunAsync([], isTerminal: false, arguments, stall: TimeSpan.FromSeconds(1));
 
-    private static async Task<VerbRun> RunAsync(byte[] input, bool isTerminal, string[] arguments, CancellationToken stop = default, TimeSpan? stall = null)
+    /// <summary>Runs a command as if BARNABAS_COMMAND_CONFIG named the file.</summary>
+    public static Task<VerbRun> RunWithConnectionFileAsync(string path, string line, CancellationToken stop = default) =>
+        RunAsync([], isTerminal: false, line.Split(' '), stop, connectionFile: path);
+
+    private static async Task<VerbRun> RunAsync(
+        byte[] input,
+        bool isTerminal,
+        string[] arguments,
+        CancellationToken stop = default,
+        TimeSpan? stall = null,
+        string? connectionFile = null
+    )
     {
         using var output = new MemoryStream();
         using var error = new StringWriter();
@@ -41,6 +52,7 @@ internal sealed record VerbRun(int Status, string Out, string Error)
                 IsTerminal = isTerminal,
                 Stop = stop,
                 StallWarningDelay = stall,
+                ConnectionFilePath = connectionFile,
             },
             arguments
         );

@@ -14,12 +14,11 @@ public sealed partial class OptionToolsTests
         .Select(part => part.Split('\n'))
         .ToDictionary(part => part[0], part => part[1..3], StringComparer.Ordinal);
 
-    // Barnabas-specific options, and options from earlier Kafka versions.
+    // Barnabas-specific options.
     private static readonly HashSet<string> BarnabasOptions =
     [
         "--json",
-        "--broker-list= of kafka-console-producer",
-        "--broker-list= of kafka-get-offsets",
+        "--command-config= of kafka-replica-verification",
         "--force of kafka-configs",
         "--key= of kafka-console-consumer",
         "--since= of kafka-console-consumer",
@@ -57,16 +56,16 @@ public sealed partial class OptionToolsTests
                 + (
                     match.Groups[2].Value switch
                     {
-                        "<" => "=",
+                        "" => "",
                         "[" => "?",
-                        _ => "",
+                        _ => "=",
                     }
                 )
             );
 
-    [GeneratedRegex(@"^Option( \(\* = required\))? +Description", RegexOptions.Multiline)]
+    [GeneratedRegex("^options:$", RegexOptions.Multiline)]
     private static partial Regex HelpHeader();
 
-    [GeneratedRegex(@"^(?:\* )? {0,2}(--?[a-zA-Z][\w.-]*)(?: ([<\[]))?")]
+    [GeneratedRegex(@"^  (--[\w.-]+)(?:, -[\w.-]+)*(?: ([A-Z\[]))?")]
     private static partial Regex OptionLine();
 }

@@ -103,7 +103,7 @@ public sealed class StorageVerbTests : IDisposable
     {
         var run = await VerbRun.RunAsync("kafka-storage", "format", "-c", WriteConfig());
         Assert.Equal(1, run.Status);
-        Assert.StartsWith("usage: kafka-storage format [-h] ", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("usage: kafka-storage format --config ", run.Error, StringComparison.Ordinal);
         Assert.EndsWith("kafka-storage: error: argument --cluster-id/-t is required\n", run.Error, StringComparison.Ordinal);
     }
 

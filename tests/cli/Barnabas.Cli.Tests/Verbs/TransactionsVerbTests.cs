@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Barnabas.Cli.Tests.Support;
 
 namespace Barnabas.Cli.Tests.Verbs;
@@ -7,9 +6,6 @@ namespace Barnabas.Cli.Tests.Verbs;
 public sealed class TransactionsVerbTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     private const string Separator = "=== ";
-
-    // Apache Kafka's tool has no --json, so its help has no row for it.
-    private static readonly Regex JsonRow = new("^  --json .*\n +[^ -].*\n", RegexOptions.Multiline);
 
     public static TheoryData<string> Calls => [.. Golden.Keys];
 
@@ -20,7 +16,10 @@ public sealed class TransactionsVerbTests(BrokerFixture broker) : IClassFixture<
     public async Task Usage_and_argument_errors_match_Kafka(string call)
     {
         var run = await VerbRun.RunAsync(["kafka-transactions", .. call.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
-        Assert.Equal(Golden[call], JsonRow.Replace($"rc {run.Status}\n--out\n{run.Out}--err\n{run.Error}", "").TrimEnd('\n') + "\n");
+        var kafka = Golden[call].Split(["\n--out\n", "--err\n"], StringSplitOptions.None);
+        Assert.Equal(kafka[0], $"rc {run.Status}");
+        KafkaUsage.AssertMatches(kafka[1], run.Out);
+        KafkaUsage.AssertMatches(kafka[2], run.KafkaError);
     }
 
     [Theory]

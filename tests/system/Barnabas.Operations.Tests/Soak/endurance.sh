@@ -6,7 +6,7 @@ rest_when_started() { rest --retry 60 --retry-delay 1 --retry-all-errors "$@"; }
 
 start_registry() {
   add_user registry
-  admin kafka-acls.sh --add --allow-principal User:registry --operation All --topic _schemas --group schema-registry --transactional-id schema-registry-_schemas
+  kafka-acls.sh --add --allow-principal User:registry --operation All --topic _schemas --group schema-registry --transactional-id schema-registry-_schemas
   mkdir registry
   echo "operator: $(cat rest.password),admin" > registry/users
   echo "SchemaRegistry { org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file=\"$PWD/registry/users\"; };" > registry/jaas.conf
@@ -30,7 +30,7 @@ start_sink() {
   wait "$(cat worker/pid)" || [ $? = 143 ]
   echo consumer.isolation.level=read_committed >> worker/worker.properties
   start_worker
-  admin kafka-acls.sh --add --allow-principal User:archiver --consumer --topic sensor-counts --group connect-counts
+  kafka-acls.sh --add --allow-principal User:archiver --consumer --topic sensor-counts --group connect-counts
   rest_when_started -X PUT --data @- "$CONNECT/connectors/counts/config" <<END
 {
   "connector.class": "FileStreamSink", "topics": "sensor-counts", "file": "$PWD/counts.txt",
@@ -48,13 +48,13 @@ END
 # Gives the coordinators' topics small segments, so that they are compacted during the run.
 shorten_segments() {
   for topic in __consumer_offsets __transaction_state; do
-    admin kafka-configs.sh --alter --entity-type topics --entity-name $topic --add-config segment.bytes=1048576
+    kafka-configs.sh --alter --entity-type topics --entity-name $topic --add-config segment.bytes=1048576
   done
 }
 
 # use_services NUMBER: opens new connections to the brokers, the worker and the registry, and registers and deletes a schema.
 use_services() {
-  admin kafka-consumer-groups.sh --describe --all-groups
+  kafka-consumer-groups.sh --describe --all-groups
   rest "$CONNECT/connectors/counts/status"
   rest --data "{\"schema\": \"{\\\"type\\\": \\\"fixed\\\", \\\"name\\\": \\\"F\\\", \\\"size\\\": $1}\"}" "$REGISTRY/subjects/temporary/versions"
   rest -X DELETE "$REGISTRY/subjects/temporary"
@@ -63,8 +63,8 @@ use_services() {
 
 openssl rand -hex 16 > registry.password
 start_registry
-admin kafka-acls.sh --add --allow-principal User:sensors --operation All --topic sensor- --transactional-id sensor- --resource-pattern-type prefixed
+kafka-acls.sh --add --allow-principal User:sensors --operation All --topic sensor- --transactional-id sensor- --resource-pattern-type prefixed
 for topic in sensor-readings sensor-counts; do
-  admin kafka-topics.sh --create --topic $topic --partitions 3 --config segment.ms=60000 --config retention.ms=600000
+  kafka-topics.sh --create --topic $topic --partitions 3 --config segment.ms=60000 --config retention.ms=600000
 done
 start_sink

@@ -212,7 +212,7 @@ public sealed class TieredReadTests
     {
         var scenario = new TieredScenario(1);
         scenario.CreateOffloaded([1], 6);
-        scenario.ConfigureGroup("workers", "share.auto.offset.reset=by_duration:PT1H");
+        scenario.ConfigureGroup("workers", "share.auto.offset.reset=by_duration:pt1h");
         List<long> offsets = [];
 
         scenario.Run(async environment =>

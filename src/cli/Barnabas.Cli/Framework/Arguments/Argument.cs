@@ -4,69 +4,55 @@ namespace Barnabas.Cli.Framework.Arguments;
 internal enum ArgumentKind
 {
     Flag,
+    Help,
     Version,
     Value,
+    OptionalValue,
     Repeated,
     Many,
     Positional,
 }
 
-/// <summary>An argument definition for the argparse4j-style parser.</summary>
+/// <summary>The Java library whose rules and error messages a command follows. Scripts depend on both, and Kafka's tools use one or the other.</summary>
+internal enum Dialect
+{
+    /// <summary>argparse4j: a unique prefix selects an option or a subcommand, the last of several values wins, and an error follows the usage.</summary>
+    Argparse,
+
+    /// <summary>joptsimple: names are exact and have one or two dashes, a value may start with a dash, and an error is one line.</summary>
+    Jopt,
+}
+
+/// <summary>An option or the positional arguments of a command.</summary>
 internal sealed class Argument
 {
-    private readonly string? _metavar;
-
     /// <summary>The argument's names, including the leading dashes.</summary>
     public required IReadOnlyList<string> Names { get; init; }
 
+    /// <summary>The first name, without dashes.</summary>
+    public string Name => Names[0].TrimStart('-');
+
     public required ArgumentKind Kind { get; init; }
+
+    public required Dialect Dialect { get; init; }
 
     public required string Help { get; init; }
 
     public ArgumentType Type { get; init; }
 
-    /// <summary>True for a Barnabas-specific argument. It appears in help but not in usage lines, which scripts compare with Kafka's.</summary>
-    public bool IsAddition { get; init; }
-
     public bool IsRequired { get; init; }
 
     public string? Default { get; init; }
 
-    /// <summary>The value placeholder shown in help. Derived from the name by default.</summary>
-    public string? Metavar
-    {
-        get => _metavar ?? Names[0].TrimStart('-').Replace('-', '_').ToUpperInvariant();
-        init => _metavar = value;
-    }
+    /// <summary>The value's placeholder in help, or null to derive it from the name.</summary>
+    public string? Metavar { get; init; }
 
     /// <summary>True if the argument takes no value.</summary>
-    public bool IsSwitch => Kind is ArgumentKind.Flag or ArgumentKind.Version;
+    public bool IsSwitch => Kind is ArgumentKind.Flag or ArgumentKind.Help or ArgumentKind.Version;
 
-    /// <summary>Formats the argument for an error message: <c>--config/-c</c>.</summary>
-    public override string ToString() => string.Join('/', Names);
-
-    /// <summary>Formats the argument for a usage line, in brackets if it is optional.</summary>
-    public string Usage() => IsRequired || Kind == ArgumentKind.Positional ? BareUsage() : $"[{BareUsage()}]";
-
-    /// <summary>The argument in a usage line without brackets.</summary>
-    public string BareUsage() =>
-        Kind switch
-        {
-            ArgumentKind.Flag or ArgumentKind.Version => Names[0],
-            ArgumentKind.Positional => Metavar ?? $"[{Names[0]} [{Names[0]} ...]]",
-            ArgumentKind.Many => $"{Names[0]} {Metavar} [{Metavar} ...]",
-            _ => $"{Names[0]} {Metavar}",
-        };
-
-    /// <summary>Formats the argument for the left column of the help page.</summary>
-    public string Title() =>
-        IsSwitch || Kind == ArgumentKind.Positional
-            ? string.Join(", ", Names)
-            : string.Join(", ", Names.Select(name => BareUsage().Replace(Names[0], name, StringComparison.Ordinal)));
+    /// <summary>Formats the argument as in Kafka's error messages: <c>--config/-c</c> or <c>[config]</c>.</summary>
+    public override string ToString() => Dialect == Dialect.Jopt ? $"[{Name}]" : string.Join('/', Names);
 }
 
 /// <summary>A group of mutually exclusive arguments.</summary>
 internal sealed record ArgumentGroup(bool IsRequired, IReadOnlyList<Argument> Arguments);
-
-/// <summary>Arguments listed under a separate heading in help.</summary>
-internal sealed record ArgumentSection(string Title, string Description, IReadOnlyList<Argument> Arguments);

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -10,24 +10,23 @@ internal sealed class ClientMetricsVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("This tool helps to manipulate and describe client metrics configurations.");
-        var server = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to.");
-        var config = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
-        var alter = parser.Flag("alter", "Set a subscription.");
-        var delete = parser.Flag("delete", "Delete a subscription.");
-        var describe = parser.Flag("describe", "Show subscriptions.");
-        var list = parser.Flag("list", "List the names of subscriptions.");
-        var name = parser.Value("name", "String: name", "The name of a subscription.");
-        var generate = parser.Flag("generate-name", "Generate a subscription name.");
-        var interval = parser.Value("interval", "Integer: push interval", "Milliseconds between pushes.");
+        var parser = new ArgumentParser("This tool helps to manipulate and describe client metrics configurations.");
+        var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var alter = parser.Flag("--alter", "Set a subscription.");
+        var delete = parser.Flag("--delete", "Delete a subscription.");
+        var describe = parser.Flag("--describe", "Show subscriptions.");
+        var list = parser.Flag("--list", "List the names of subscriptions.");
+        var name = parser.Value("--name", "The name of a subscription.");
+        var generate = parser.Flag("--generate-name", "Generate a subscription name.");
+        var interval = parser.Value("--interval", "Milliseconds between pushes.", metavar: "MS");
         var match = parser.Value(
-            "match",
-            "String: k1=v1,k2=v2",
+            "--match",
             "Client selectors: client_id, client_instance_id, client_software_name, client_software_version, client_source_address, client_source_port."
         );
-        var metrics = parser.Value("metrics", "String: m1,m2", "Metric name prefixes.");
-        if (parser.ParseOrPrint(context, arguments, [describe, list]) is not { } options)
-            return 0;
+        var metrics = parser.Value("--metrics", "Metric name prefixes.", metavar: "LIST");
+        var options = parser.WithJson(describe, list).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         if (new[] { alter, delete, describe, list }.Count(options.Has) != 1)
             throw new VerbException("Command must include exactly one action: --alter, --delete, --describe or --list.");
         if (!options.Has(server))

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol.Acls;
 
@@ -13,22 +13,26 @@ internal sealed class DelegationTokensVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("This tool helps to create, renew, expire, or describe delegation tokens.");
-        var server = parser.Value("bootstrap-server", "String", "REQUIRED: The servers to connect to.");
-        var config = parser.Value("command-config", "String", "REQUIRED: Properties of the admin client. Token operations require authentication.");
-        var create = parser.Flag("create", "Create a token.");
-        var renew = parser.Flag("renew", "Renew a token.");
-        var expire = parser.Flag("expire", "Expire a token.");
-        var describe = parser.Flag("describe", "Show tokens.");
-        var owner = parser.OptionalValue("owner-principal", "String", "The owner, as User:name.");
-        var renewer = parser.OptionalValue("renewer-principal", "String", "A principal that may renew the token, as User:name.");
-        var maxLife = parser.OptionalValue("max-life-time-period", "Long", "The maximum lifetime in milliseconds; -1 for the cluster's maximum.");
-        var renewPeriod = parser.OptionalValue("renew-time-period", "Long", "The renewal period in milliseconds; -1 for the cluster's default.");
-        var expiryPeriod = parser.OptionalValue("expiry-time-period", "Long", "The time until expiry in milliseconds; -1 expires the token immediately.");
-        var hmac = parser.OptionalValue("hmac", "String", "The HMAC of the token.");
-        if (parser.ParseOrPrint(context, arguments, [describe]) is not { } options)
-            return 0;
-        if (((OptionSpec[])[create, renew, expire, describe]).Count(options.Has) != 1)
+        var parser = new ArgumentParser("This tool helps to create, renew, expire, or describe delegation tokens.");
+        var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "REQUIRED: Properties of the admin client. Token operations require authentication.", metavar: "FILE");
+        var create = parser.Flag("--create", "Create a token.");
+        var renew = parser.Flag("--renew", "Renew a token.");
+        var expire = parser.Flag("--expire", "Expire a token.");
+        var describe = parser.Flag("--describe", "Show tokens.");
+        var owner = parser.OptionalValue("--owner-principal", "The owner, as User:name.", metavar: "VALUE");
+        var renewer = parser.OptionalValue("--renewer-principal", "A principal that may renew the token, as User:name.", metavar: "VALUE");
+        var maxLife = parser.OptionalValue("--max-life-time-period", "The maximum lifetime in milliseconds; -1 for the cluster's maximum.", metavar: "MS");
+        var renewPeriod = parser.OptionalValue("--renew-time-period", "The renewal period in milliseconds; -1 for the cluster's default.", metavar: "MS");
+        var expiryPeriod = parser.OptionalValue(
+            "--expiry-time-period",
+            "The time until expiry in milliseconds; -1 expires the token immediately.",
+            metavar: "MS"
+        );
+        var hmac = parser.OptionalValue("--hmac", "The HMAC of the token.");
+        var options = parser.WithJson(describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
+        if (((Argument[])[create, renew, expire, describe]).Count(options.Has) != 1)
             throw new OptionException("Command must include exactly one action: --create, --renew, --expire or --describe");
         options.Require(server, config);
         if (options.Has(create))
@@ -127,7 +131,7 @@ internal sealed class DelegationTokensVerb : Verb
             );
     }
 
-    private static List<KafkaPrincipal> Principals(OptionSet options, OptionSpec option) =>
+    private static List<KafkaPrincipal> Principals(ArgumentSet options, Argument option) =>
         [
             .. options
                 .ValuesOf(option)

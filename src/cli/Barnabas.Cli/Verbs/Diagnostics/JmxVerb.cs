@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Http;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Server;
 using Barnabas.Transport.Tls;
 
@@ -21,21 +21,20 @@ internal sealed class JmxVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Dump metrics of a node to the standard output, read from its /metrics (barnabas.metrics.listener).");
-        var url = parser.Value("url", "String", "The URL of the metrics endpoint.", "http://localhost:9404/metrics");
-        parser.Value("jmx-url", "String: service-url", "Ignored: JMX is not supported. Use --url.");
+        var parser = new ArgumentParser("Dump metrics of a node to the standard output, read from its /metrics (barnabas.metrics.listener).");
+        var url = parser.Value("--url", "The URL of the metrics endpoint.", defaultValue: "http://localhost:9404/metrics");
+        parser.Value("--jmx-url", "Ignored: JMX is not supported. Use --url.", metavar: "URL");
         var name = parser.Value(
-            "object-name",
-            "String: name",
-            "A metric name or Kafka MBean name (kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec); may be given more than once. Defaults to all metrics."
+            "--object-name",
+            "A metric name or Kafka MBean name (kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec); may be given more than once. Defaults to all metrics.",
+            metavar: "NAME"
         );
-        var interval = parser.Value("reporting-interval", "Integer: ms", "Milliseconds between two lines; -1 for one line.", "2000");
-        var once = parser.OptionalValue("one-time", "Boolean: one-time", "Print one line.", "false");
-        var dates = parser.Value("date-format", "String: format", "The timestamp format. Defaults to Unix epoch milliseconds.");
-        var format = parser.Value("report-format", "String: report-format", "original, properties, csv or tsv.", "original");
-        var wait = parser.Flag("wait", "Wait for the metrics to become available.");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var interval = parser.Value("--reporting-interval", "Milliseconds between two lines; -1 for one line.", defaultValue: "2000", metavar: "MS");
+        var once = parser.OptionalValue("--one-time", "Print one line.", defaultValue: "false", metavar: "TIME");
+        var dates = parser.Value("--date-format", "The timestamp format. Defaults to Unix epoch milliseconds.");
+        var format = parser.Value("--report-format", "original, properties, csv or tsv.", defaultValue: "original");
+        var wait = parser.Flag("--wait", "Wait for the metrics to become available.");
+        var options = parser.ParseOrHelp(arguments);
         var patterns = options.ValuesOf(name).Select(PatternOf).ToList();
         var isOnce = options.IntOf(interval) < 0 || (options.Has(once) && (options.ValueOf(once) ?? "true").Equals("true", StringComparison.OrdinalIgnoreCase));
         using var http = new HttpClient(CertificateValidator.WithDefaultTrust(new()));

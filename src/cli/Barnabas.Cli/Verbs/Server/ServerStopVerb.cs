@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Server;
@@ -9,11 +9,10 @@ internal sealed class ServerStopVerb : Verb
 {
     public override Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Stops the nodes that this distribution runs.");
-        var role = parser.Value("process-role", "String: role", "Stop nodes of this role only: broker or controller.");
-        var node = parser.Value("node-id", "Integer: id", "Stop the node with this id only.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return Task.FromResult(0);
+        var parser = new ArgumentParser("Stops the nodes that this distribution runs.");
+        var role = parser.Value("--process-role", "Stop nodes of this role only: broker or controller.");
+        var node = parser.Value("--node-id", "Stop the node with this id only.", metavar: "N");
+        var options = parser.Parse(arguments);
         var servers = RunningNodes
             .Find(context)
             .FindAll(server => !server.IsZooKeeper && HasRoles(server, options.ValueOf(role)) && HasId(server, options.ValueOf(node)));

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Cli.Verbs.Server.Proxy;
 using Barnabas.Cli.Verbs.Server.Registry;
@@ -43,34 +43,42 @@ internal sealed class StartVerb : Verb
 
     private static async Task<int> StartAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Runs a node on this machine; the data directory is formatted when it is empty.")
+        var parser = new ArgumentParser("Runs a node on this machine; the data directory is formatted when it is empty.")
         {
             PositionalArgumentHint = "; kafka-server-start takes a configuration file",
         };
-        var host = parser.Value("host", "String: host", "Host to listen on and to advertise to clients.", "localhost");
-        var port = parser.Value("port", "Integer: port", "Port to listen on; 0 picks a free port.", "9092");
-        var data = parser.Value("data", "String: directory", "The data directory.", "./data");
-        var nodes = parser.Value("nodes", "Integer: count", "The number of nodes, one process each. They use --port and the following ports.", "1");
+        var host = parser.Value("--host", "Host to listen on and to advertise to clients.", defaultValue: "localhost");
+        var port = parser.Value("--port", "Port to listen on; 0 picks a free port.", defaultValue: "9092");
+        var data = parser.Value("--data", "The data directory.", defaultValue: "./data", metavar: "DIR");
+        var nodes = parser.Value("--nodes", "The number of nodes, one process each. They use --port and the following ports.", defaultValue: "1", metavar: "N");
         var tieredStorage = parser.Value(
-            "tiered-storage",
-            "String: location",
+            "--tiered-storage",
             "s3://BUCKET/PREFIX or a directory, for the older segments of topics that have remote.storage.enable=true."
         );
-        var connect = parser.Flag("connect", "Runs a Kafka Connect worker in the same process.");
-        var connectListener = parser.Value("connect-listener", "String: url", "The URL of the Connect worker's REST API.", "http://localhost:8083");
-        var pluginPath = parser.Value("plugin-path", "String: directories", "The Connect worker's plugin directories (plugin.path).");
-        var schemaRegistry = parser.Flag("schema-registry", "Runs a schema registry in the same process.");
-        var registryListener = parser.Value("schema-registry-listener", "String: url", "The URL of the schema registry.", "http://localhost:8081");
+        var connect = parser.Flag("--connect", "Runs a Kafka Connect worker in the same process.");
+        var connectListener = parser.Value(
+            "--connect-listener",
+            "The URL of the Connect worker's REST API.",
+            defaultValue: "http://localhost:8083",
+            metavar: "URL"
+        );
+        var pluginPath = parser.Value("--plugin-path", "The Connect worker's plugin directories (plugin.path).", metavar: "DIR");
+        var schemaRegistry = parser.Flag("--schema-registry", "Runs a schema registry in the same process.");
+        var registryListener = parser.Value(
+            "--schema-registry-listener",
+            "The URL of the schema registry.",
+            defaultValue: "http://localhost:8081",
+            metavar: "URL"
+        );
         var proxyOptions = new EmbeddedProxyOptions(parser);
         var consoleOptions = new NodeConsoleOptions(parser);
         var inContainer = parser.Flag(
-            "in-container",
+            "--in-container",
             "Listens on all addresses, and takes the node's configuration from KAFKA_ variables, as Kafka's container images do."
         );
-        var printConfig = parser.Flag("print-config", "With --in-container, prints the resulting properties, including secrets, and exits.");
-        var overrides = parser.Value("override", "String: property=value", "Overrides a node property; may be repeated.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var printConfig = parser.Flag("--print-config", "With --in-container, prints the resulting properties, including secrets, and exits.");
+        var overrides = parser.Value("--override", "Overrides a node property; may be repeated.", metavar: "KEY=VALUE");
+        var options = parser.Parse(arguments);
         if (options.Has(printConfig) && (!options.Has(inContainer) || options.IntOf(nodes) > 1))
             throw new VerbException("--print-config requires --in-container and a single node");
         if (options.Has(registryListener) && !options.Has(schemaRegistry))

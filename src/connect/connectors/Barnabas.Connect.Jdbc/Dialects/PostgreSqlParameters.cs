@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using Barnabas.Configuration;
 using Npgsql;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
@@ -151,7 +152,8 @@ internal sealed class PostgreSqlParameters(NpgsqlConnectionStringBuilder builder
             return;
         if (!Followed.TryGetValue(name, out var follow))
         {
-            _remarks.Add($"The connection parameter {name} is unknown and has no effect. Did you mean {Nearest(name)}?");
+            var nearest = UnknownKeys.Nearest(name, Followed.Keys.Concat(Tuning).Concat(Refused.Keys));
+            _remarks.Add($"The connection parameter {name} is unknown and has no effect.{(nearest is null ? "" : $" Did you mean {nearest}?")}");
             return;
         }
 
@@ -204,23 +206,6 @@ internal sealed class PostgreSqlParameters(NpgsqlConnectionStringBuilder builder
             "none" => "None",
             _ => throw Wrong("password, md5, gss, sspi, scram-sha-256, none"),
         };
-
-    private static string Nearest(string name) =>
-        Followed.Keys.Concat(Tuning).Concat(Refused.Keys).MinBy(known => (Distance(name.ToUpperInvariant(), known.ToUpperInvariant()), Distance(name, known)))!;
-
-    // The Levenshtein distance.
-    private static int Distance(string from, string to)
-    {
-        var row = Enumerable.Range(0, to.Length + 1).ToArray();
-        for (var i = 1; i <= from.Length; i++)
-        {
-            var corner = row[0]++;
-            for (var j = 1; j <= to.Length; j++)
-                (corner, row[j]) = (row[j], Math.Min(corner + (from[i - 1] == to[j - 1] ? 0 : 1), Math.Min(row[j], row[j - 1]) + 1));
-        }
-
-        return row[^1];
-    }
 
     private void AddOptions(string options) => Builder.Options = $"{Builder.Options} {options}".Trim();
 

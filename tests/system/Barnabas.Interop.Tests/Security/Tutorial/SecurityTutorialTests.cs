@@ -62,7 +62,7 @@ public sealed partial class SecurityTutorialTests
         [
             $"{java}/kafka-console-producer.sh {JavaOptions} --topic sensor-stream --reader-property parse.key=true < '{rows.File}'",
             $"{Kcat} -G sensor-kcat -c {rows.Count} -q -X auto.offset.reset=earliest sensor-stream > kcat.rows",
-            "admin kafka-topics.sh --create --topic sensor-kcat --partitions 2",
+            "kafka-topics.sh --create --topic sensor-kcat --partitions 2",
             $"{Kcat} -P -X enable.idempotence=true -t sensor-kcat -l kcat.rows",
             $"{own} consume $SERVERS sensor-kcat sensor-barnabas {rows.Count} > barnabas.rows",
             $"{own} produce $SERVERS sensor-barnabas barnabas.rows",
@@ -90,9 +90,9 @@ public sealed partial class SecurityTutorialTests
             openssl rand -hex 16 > {Guest}.password; add_user {Guest}; certificate {Guest} localhost
             openssl req -x509 $KEY -subj /CN=node1 -keyout tls/{Untrusted}.key -out tls/{Untrusted}.crt
             cat tls/{Untrusted}.key tls/{Untrusted}.crt > tls/{Untrusted}.pem
-            admin kafka-topics.sh --create --topic {Topic} --partitions 1
-            echo secret-value | admin kafka-console-producer.sh --topic {Topic}
-            until admin kafka-topics.sh --describe --topic {Topic}; do :; done
+            kafka-topics.sh --create --topic {Topic} --partitions 1
+            echo secret-value | kafka-console-producer.sh --topic {Topic}
+            until kafka-topics.sh --describe --topic {Topic}; do :; done
             """
         );
         return Uuid.Parse(TopicId().Match(description).Groups[1].Value);
@@ -101,12 +101,12 @@ public sealed partial class SecurityTutorialTests
     private static Task<string> DescribeStateAsync(TutorialCluster cluster) =>
         cluster.RunAsync(
             $"""
-            admin kafka-topics.sh --list | sort
-            admin kafka-acls.sh --list | sort
-            admin kafka-configs.sh --describe --entity-type users | sort
-            admin kafka-configs.sh --describe --entity-type topics --entity-name {Topic}
-            admin kafka-console-consumer.sh --topic {Topic} --partition 0 --offset earliest --max-messages 1
-            admin kafka-get-offsets.sh --topic {Topic}
+            kafka-topics.sh --list | sort
+            kafka-acls.sh --list | sort
+            kafka-configs.sh --describe --entity-type users | sort
+            kafka-configs.sh --describe --entity-type topics --entity-name {Topic}
+            kafka-console-consumer.sh --topic {Topic} --partition 0 --offset earliest --max-messages 1
+            kafka-get-offsets.sh --topic {Topic}
             curl --fail --silent --retry 50 --retry-delay 1 --retry-all-errors --cacert tls/ca.crt --user "operator:$(cat rest.password)" \
               https://localhost:{cluster.ConnectPort}/connectors/archive/config
             """
@@ -143,7 +143,7 @@ public sealed partial class SecurityTutorialTests
             "",
             await cluster.RunAsync(
                 """
-                for id in 1 2 3; do admin kafka-configs.sh --describe --all --broker $id >> responses.txt; done
+                for id in 1 2 3; do kafka-configs.sh --describe --all --broker $id >> responses.txt; done
                 grep -rlF -f <(cat *.password) node1 node2 node3 console worker/*.log responses.txt || [ $? = 1 ]
                 """
             )

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Cli.Verbs.Admin.Acls;

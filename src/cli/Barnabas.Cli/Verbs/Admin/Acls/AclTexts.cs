@@ -1,5 +1,5 @@
 using System.Globalization;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Cli.Verbs.Admin.Acls;

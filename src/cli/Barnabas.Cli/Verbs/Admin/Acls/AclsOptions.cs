@@ -1,4 +1,4 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Cli.Verbs.Admin.Acls;
@@ -6,100 +6,100 @@ namespace Barnabas.Cli.Verbs.Admin.Acls;
 /// <summary>The options of kafka-acls.</summary>
 internal sealed class AclsOptions
 {
-    private readonly OptionSpec _topic;
-    private readonly OptionSpec _cluster;
-    private readonly OptionSpec _group;
-    private readonly OptionSpec _transactionalId;
-    private readonly OptionSpec _idempotent;
-    private readonly OptionSpec _delegationToken;
-    private readonly OptionSpec _userPrincipal;
-    private readonly OptionSpec _patternType;
-    private readonly OptionSpec _operation;
-    private readonly OptionSpec _allowPrincipal;
-    private readonly OptionSpec _denyPrincipal;
-    private readonly OptionSpec _allowHost;
-    private readonly OptionSpec _denyHost;
-    private readonly OptionSpec _producer;
-    private readonly OptionSpec _consumer;
+    private readonly Argument _topic;
+    private readonly Argument _cluster;
+    private readonly Argument _group;
+    private readonly Argument _transactionalId;
+    private readonly Argument _idempotent;
+    private readonly Argument _delegationToken;
+    private readonly Argument _userPrincipal;
+    private readonly Argument _patternType;
+    private readonly Argument _operation;
+    private readonly Argument _allowPrincipal;
+    private readonly Argument _denyPrincipal;
+    private readonly Argument _allowHost;
+    private readonly Argument _denyHost;
+    private readonly Argument _producer;
+    private readonly Argument _consumer;
 
     public AclsOptions()
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "The servers to connect to.");
-        BootstrapController = parser.Value("bootstrap-controller", "String: controller to connect to", "The controllers to connect to.");
-        CommandConfig = parser.OptionalValue("command-config", "String: command-config", "Properties of the admin client.");
-        _topic = parser.Value("topic", "String: topic", "The topic; '*' matches all topics.");
-        _cluster = parser.Flag("cluster", "The cluster.");
-        _group = parser.Value("group", "String: group", "The group; '*' matches all groups.");
-        _transactionalId = parser.Value("transactional-id", "String: transactional-id", "The transactional id; '*' matches all ids.");
-        _idempotent = parser.Flag("idempotent", "With --producer, include the ACLs for idempotent writes.");
-        _delegationToken = parser.Value("delegation-token", "String: delegation-token", "The delegation token; '*' matches all tokens.");
-        _userPrincipal = parser.Value("user-principal", "String: user-principal", "The user for whom tokens are created or described.");
+        BootstrapServer = parser.Value("--bootstrap-server", "The servers to connect to.", metavar: "HOST:PORT");
+        BootstrapController = parser.Value("--bootstrap-controller", "The controllers to connect to.", metavar: "HOST:PORT");
+        CommandConfig = parser.OptionalValue("--command-config", "Properties of the admin client.", metavar: "FILE");
+        _topic = parser.Value("--topic", "The topic; '*' matches all topics.");
+        _cluster = parser.Flag("--cluster", "The cluster.");
+        _group = parser.Value("--group", "The group; '*' matches all groups.");
+        _transactionalId = parser.Value("--transactional-id", "The transactional id; '*' matches all ids.", metavar: "VALUE");
+        _idempotent = parser.Flag("--idempotent", "With --producer, include the ACLs for idempotent writes.");
+        _delegationToken = parser.Value("--delegation-token", "The delegation token; '*' matches all tokens.", metavar: "VALUE");
+        _userPrincipal = parser.Value("--user-principal", "The user for whom tokens are created or described.", metavar: "PRINCIPAL");
         _patternType = parser.Value(
-            "resource-pattern-type",
-            "ANY|MATCH|LITERAL|PREFIXED",
+            "--resource-pattern-type",
             "The resource pattern type: literal or prefixed. Filters also accept any and match.",
-            "LITERAL"
+            defaultValue: "LITERAL",
+            metavar: "VALUE"
         );
-        Add = parser.Flag("add", "Add ACLs.");
-        Remove = parser.Flag("remove", "Remove ACLs.");
-        List = parser.Flag("list", "List ACLs.");
-        _operation = parser.Value("operation", "String", $"The operation: {string.Join(", ", Operations.Select(AclTexts.Operation))}.", "All");
-        _allowPrincipal = parser.Value("allow-principal", "String: allow-principal", "The principal to allow, as User:name. User:* matches all users.");
-        _denyPrincipal = parser.Value("deny-principal", "String: deny-principal", "The principal to deny, as User:name. Deny takes precedence over allow.");
-        Principal = parser.OptionalValue("principal", "String: principal", "With --list, show only this principal's ACLs.");
-        _allowHost = parser.Value("allow-host", "String: allow-host", "The host from which to allow access. Defaults to * (all hosts).");
-        _denyHost = parser.Value("deny-host", "String: deny-host", "The host from which to deny access. Defaults to * (all hosts).");
-        _producer = parser.Flag("producer", "Shorthand for the producer ACLs: WRITE, DESCRIBE and CREATE on the topic.");
-        _consumer = parser.Flag("consumer", "Shorthand for the consumer ACLs: READ and DESCRIBE on the topic, READ on the group.");
-        Force = parser.Flag("force", "Do not prompt for confirmation.");
+        Add = parser.Flag("--add", "Add ACLs.");
+        Remove = parser.Flag("--remove", "Remove ACLs.");
+        List = parser.Flag("--list", "List ACLs.");
+        _operation = parser.Value("--operation", $"The operation: {string.Join(", ", Operations.Select(AclTexts.Operation))}.", defaultValue: "All");
+        _allowPrincipal = parser.Value("--allow-principal", "The principal to allow, as User:name. User:* matches all users.", metavar: "PRINCIPAL");
+        _denyPrincipal = parser.Value("--deny-principal", "The principal to deny, as User:name. Deny takes precedence over allow.", metavar: "PRINCIPAL");
+        Principal = parser.OptionalValue("--principal", "With --list, show only this principal's ACLs.");
+        _allowHost = parser.Value("--allow-host", "The host from which to allow access. Defaults to * (all hosts).", metavar: "HOST");
+        _denyHost = parser.Value("--deny-host", "The host from which to deny access. Defaults to * (all hosts).", metavar: "HOST");
+        _producer = parser.Flag("--producer", "Shorthand for the producer ACLs: WRITE, DESCRIBE and CREATE on the topic.");
+        _consumer = parser.Flag("--consumer", "Shorthand for the consumer ACLs: READ and DESCRIBE on the topic, READ on the group.");
+        Force = parser.Flag("--force", "Do not prompt for confirmation.");
     }
 
-    public OptionParser Parser { get; } = new("This tool helps to manage acls on kafka.");
+    public ArgumentParser Parser { get; } = new("This tool helps to manage acls on kafka.");
 
-    public OptionSpec BootstrapServer { get; }
+    public Argument BootstrapServer { get; }
 
-    public OptionSpec BootstrapController { get; }
+    public Argument BootstrapController { get; }
 
-    public OptionSpec CommandConfig { get; }
+    public Argument CommandConfig { get; }
 
-    public OptionSpec Add { get; }
+    public Argument Add { get; }
 
-    public OptionSpec Remove { get; }
+    public Argument Remove { get; }
 
-    public OptionSpec List { get; }
+    public Argument List { get; }
 
-    public OptionSpec Principal { get; }
+    public Argument Principal { get; }
 
-    public OptionSpec Force { get; }
+    public Argument Force { get; }
 
     private static IEnumerable<AclOperation> Operations => Enum.GetValues<AclOperation>().Where(operation => operation > AclOperation.Any);
 
     /// <summary>Rejects invalid option combinations with Kafka's error messages.</summary>
-    public void Check(OptionSet options)
+    public void Check(ArgumentSet options)
     {
         if (options.Has(BootstrapServer) && options.Has(BootstrapController))
             throw new OptionException("Only one of --bootstrap-server or --bootstrap-controller must be specified");
         if (!options.Has(BootstrapServer) && !options.Has(BootstrapController))
             throw new OptionException("One of --bootstrap-server or --bootstrap-controller must be specified");
-        if (((OptionSpec[])[Add, Remove, List]).Count(options.Has) != 1)
+        if (((Argument[])[Add, Remove, List]).Count(options.Has) != 1)
             throw new OptionException("Command must include exactly one action: --list, --add, --remove. ");
         options.Forbid(List, _producer, _consumer, _allowHost, _allowPrincipal, _denyHost, _denyPrincipal);
         options.Forbid(_producer, _operation, _denyPrincipal, _denyHost);
         options.Forbid(_consumer, _operation, _denyPrincipal, _denyHost);
         // Kafka ignores a host without its principal, and then grants access to all hosts or removes all principals' ACLs.
-        foreach (var (host, principal) in ((OptionSpec, OptionSpec)[])[(_allowHost, _allowPrincipal), (_denyHost, _denyPrincipal)])
+        foreach (var (host, principal) in ((Argument, Argument)[])[(_allowHost, _allowPrincipal), (_denyHost, _denyPrincipal)])
             if (options.Has(host) && !options.Has(principal))
-                throw new OptionException($"--{host.Names[0]} requires --{principal.Names[0]}");
+                throw new OptionException($"{host.Names[0]} requires {principal.Names[0]}");
         // Kafka also ignores these filters without a principal, and removes all of the resource's ACLs.
         if (
             options.Has(Remove)
             && !options.Has(_allowPrincipal)
             && !options.Has(_denyPrincipal)
-            && ((OptionSpec[])[_operation, _producer, _consumer]).FirstOrDefault(options.Has) is { } narrower
+            && ((Argument[])[_operation, _producer, _consumer]).FirstOrDefault(options.Has) is { } narrower
         )
             throw new OptionException(
-                $"--{narrower.Names[0]} requires --{_allowPrincipal.Names[0]} or --{_denyPrincipal.Names[0]}; omit it to remove all ACLs for the resource"
+                $"{narrower.Names[0]} requires {_allowPrincipal.Names[0]} or {_denyPrincipal.Names[0]}; omit it to remove all ACLs for the resource"
             );
         if (options.Has(Principal) && !options.Has(List))
             throw new OptionException("The --principal option is only available if --list is set");
@@ -117,10 +117,10 @@ internal sealed class AclsOptions
     }
 
     /// <summary>The principals to filter by with --list.</summary>
-    public IReadOnlyList<string> PrincipalsOf(OptionSet options) => Principals(options, Principal);
+    public IReadOnlyList<string> PrincipalsOf(ArgumentSet options) => Principals(options, Principal);
 
     /// <summary>The resources specified on the command line.</summary>
-    public List<ResourceFilter> Resources(OptionSet options, bool isRequired)
+    public List<ResourceFilter> Resources(ArgumentSet options, bool isRequired)
     {
         var pattern = PatternOf(options);
         List<ResourceFilter> filters = [];
@@ -137,7 +137,7 @@ internal sealed class AclsOptions
             );
         return [.. filters.Distinct()];
 
-        void Take(OptionSpec option, ResourceType type)
+        void Take(Argument option, ResourceType type)
         {
             if (options.Has(option))
                 filters.AddRange(options.ValuesOf(option).Select(name => new ResourceFilter(type, name.Trim(), pattern)));
@@ -145,7 +145,7 @@ internal sealed class AclsOptions
     }
 
     /// <summary>The ACL entries to add or remove, by resource.</summary>
-    public Dictionary<ResourceFilter, List<AclEntry>> Entries(OptionSet options)
+    public Dictionary<ResourceFilter, List<AclEntry>> Entries(ArgumentSet options)
     {
         var result = new Dictionary<ResourceFilter, List<AclEntry>>();
         var filters = Resources(options, isRequired: true);
@@ -189,7 +189,7 @@ internal sealed class AclsOptions
         }
     }
 
-    private void CheckAddition(OptionSet options, Dictionary<ResourceFilter, List<AclEntry>> entries)
+    private void CheckAddition(ArgumentSet options, Dictionary<ResourceFilter, List<AclEntry>> entries)
     {
         if (PatternOf(options) is not (PatternType.Literal or PatternType.Prefixed))
             throw new OptionException($"A '--resource-pattern-type' value of '{AclNames.Pattern(PatternOf(options))}' is not valid when adding acls.");
@@ -199,27 +199,25 @@ internal sealed class AclsOptions
             AclInputValidator.Validate(resource, list);
     }
 
-    private IEnumerable<AclEntry> EntriesOf(OptionSet options, AclOperation[] operations)
+    private IEnumerable<AclEntry> EntriesOf(ArgumentSet options, AclOperation[] operations)
     {
         return Side(_allowPrincipal, _allowHost, AclPermissionType.Allow).Concat(Side(_denyPrincipal, _denyHost, AclPermissionType.Deny));
 
-        IEnumerable<AclEntry> Side(OptionSpec principals, OptionSpec hosts, AclPermissionType permission) =>
+        IEnumerable<AclEntry> Side(Argument principals, Argument hosts, AclPermissionType permission) =>
             from principal in Principals(options, principals)
             from operation in operations
             from host in options.Has(hosts) ? options.ValuesOf(hosts).Select(text => text.Trim()) : [AclBinding.Wildcard]
             select new AclEntry(principal, host, operation, permission);
     }
 
-    private PatternType PatternOf(OptionSet options)
+    private PatternType PatternOf(ArgumentSet options)
     {
         var text = options.Required(_patternType);
         var pattern = AclNames.ParsePattern(text);
-        return pattern != PatternType.Unknown
-            ? pattern
-            : throw new OptionException($"Cannot parse argument '{text}' of option {OptionException.NameOf(_patternType)}");
+        return pattern != PatternType.Unknown ? pattern : throw new OptionException($"Cannot parse argument '{text}' of option {_patternType.Name}");
     }
 
-    private static List<string> Principals(OptionSet options, OptionSpec option) =>
+    private static List<string> Principals(ArgumentSet options, Argument option) =>
         !options.Has(option)
             ? []
             :

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Operations;
 using Barnabas.Protocol;
@@ -14,8 +14,8 @@ internal sealed class AclsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.List]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.List).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         _all.Check(options);
         var entries = options.Has(_all.List) ? [] : _all.Entries(options);
         await using var admin = ToolClients.Admin(
@@ -84,7 +84,7 @@ internal sealed class AclsVerb : Verb
         }
     }
 
-    private async Task ListAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task ListAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var filters = _all.Resources(options, isRequired: false).ConvertAll(resource => resource.WithAll());
         if (filters.Count == 0)

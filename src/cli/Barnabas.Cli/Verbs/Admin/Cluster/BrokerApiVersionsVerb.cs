@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -10,24 +10,20 @@ namespace Barnabas.Cli.Verbs.Admin.Cluster;
 /// <summary>kafka-broker-api-versions: lists each broker's supported API versions and the version that this client would use.</summary>
 internal sealed class BrokerApiVersionsVerb : Verb
 {
-    private readonly OptionParser _parser = new("This tool helps to retrieve broker version information.");
-    private readonly OptionSpec _bootstrapServer;
-    private readonly OptionSpec _commandConfig;
+    private readonly ArgumentParser _parser = new("This tool helps to retrieve broker version information.");
+    private readonly Argument _bootstrapServer;
+    private readonly Argument _commandConfig;
 
     public BrokerApiVersionsVerb()
     {
-        _bootstrapServer = _parser.Value("bootstrap-server", "String: server(s) to use for bootstrapping", "REQUIRED: The server to connect to.");
-        _commandConfig = _parser.Value(
-            "command-config",
-            "String: command config property file",
-            "A property file containing configs to be passed to Admin Client."
-        );
+        _bootstrapServer = _parser.Value("--bootstrap-server", "REQUIRED: The server to connect to.", metavar: "HOST:PORT");
+        _commandConfig = _parser.Value("--command-config", "A property file containing configs to be passed to Admin Client.", metavar: "FILE");
     }
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_parser.ParseOrPrint(context, arguments, [_bootstrapServer]) is not { } options)
-            return 0;
+        var options = _parser.WithJson().ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         options.Require(_bootstrapServer);
         await using var admin = ToolClients.Admin(context, options, _bootstrapServer, _commandConfig);
         var cluster = await admin.DescribeClusterAsync(includeFencedBrokers: true, cancellationToken: context.Stop);

@@ -29,7 +29,10 @@ internal sealed class ClusterVerb : Verb
         _id = new Target(_parser.Command("cluster-id", "Get information about the ID of a cluster."));
         _unregister = new Target(_parser.Command("unregister", "Unregister a broker.").WithJson());
         _brokerId = _unregister.Command.Value("--id/-i", "The ID of the broker to unregister.", required: true, type: ArgumentType.Integer);
-        _dryRun = _unregister.Command.AdditionalFlag("--dry-run", "Only check whether the broker still has replicas or the last copy of a partition.");
+        _dryRun = _unregister.Command.Flag(
+            "--dry-run",
+            "Only check whether the broker still has replicas or the last copy of a partition. Not available in Apache Kafka."
+        );
         _unregisterController = new Target(_parser.Command("unregister-controller", "Unregister a controller."));
         _controllerId = _unregisterController.Command.Value("--id/-i", "The ID of the controller to unregister.", required: true, type: ArgumentType.Integer);
         _endpoints = new Target(_parser.Command("list-endpoints", "List endpoints").WithJson());

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Operations;
 using Barnabas.Protocol;
@@ -14,15 +14,14 @@ internal sealed class LogDirsVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Shows log directory usage on the brokers.");
-        var server = parser.Value("bootstrap-server", "String: The server(s) to use for bootstrapping", "The servers to connect to.");
-        var config = parser.Value("command-config", "String: Admin client property file", "Properties of the admin client.");
-        var describe = parser.Flag("describe", "Show the log directories.");
-        var topics = parser.Value("topic-list", "String: Topic list", "Comma-separated list of topics. Defaults to all topics.", "");
-        var brokers = parser.Value("broker-list", "String: Broker list", "Comma-separated list of broker ids. Defaults to all brokers.");
-        var bare = parser.Flag("json", "Print only the JSON. Not available in Apache Kafka.");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var parser = new ArgumentParser("Shows log directory usage on the brokers.");
+        var server = parser.Value("--bootstrap-server", "The servers to connect to.", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var describe = parser.Flag("--describe", "Show the log directories.");
+        var topics = parser.Value("--topic-list", "Comma-separated list of topics. Defaults to all topics.", defaultValue: "", metavar: "LIST");
+        var brokers = parser.Value("--broker-list", "Comma-separated list of broker ids. Defaults to all brokers.", metavar: "LIST");
+        var bare = parser.Flag("--json", "Print only the JSON. Not available in Apache Kafka.");
+        var options = parser.ParseOrHelp(arguments);
         options.Require(server, describe);
         await using var admin = ToolClients.Admin(context, options, server, config);
         var existing = await admin.LiveBrokersAsync(context.Stop);

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Verbs.Admin.Configs;
 
@@ -8,74 +8,74 @@ internal sealed class ConfigsOptions
 {
     private static readonly string[] Types = ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
 
-    private readonly OptionSpec _entityType;
-    private readonly OptionSpec _entityName;
-    private readonly OptionSpec _entityDefault;
-    private readonly (OptionSpec Option, string Type)[] _shortcuts;
-    private readonly (OptionSpec Option, string Type)[] _defaults;
+    private readonly Argument _entityType;
+    private readonly Argument _entityName;
+    private readonly Argument _entityDefault;
+    private readonly (Argument Option, string Type)[] _shortcuts;
+    private readonly (Argument Option, string Type)[] _defaults;
 
     public ConfigsOptions()
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "The servers to connect to.");
-        BootstrapController = parser.Value("bootstrap-controller", "String: controller to connect to", "The controllers to connect to.");
-        CommandConfig = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
-        Alter = parser.Flag("alter", "Change configurations.");
-        Describe = parser.Flag("describe", "Show configurations.");
-        All = parser.Flag("all", "Show all configurations, not only those that are set.");
-        _entityType = parser.Value("entity-type", "String", $"The entity type: {string.Join('/', Types)}.");
-        _entityName = parser.Value("entity-name", "String", "The entity name.");
-        _entityDefault = parser.Flag("entity-default", "Use the default entity of the type.");
-        AddConfig = parser.Value("add-config", "String", "Configurations to set, as k1=v1,k2=[v1,v2].");
-        AddConfigFile = parser.Value("add-config-file", "String", "A file of configurations to set.");
-        DeleteConfig = parser.Value("delete-config", "String", "Comma-separated list of configuration keys to remove.");
+        BootstrapServer = parser.Value("--bootstrap-server", "The servers to connect to.", metavar: "HOST:PORT");
+        BootstrapController = parser.Value("--bootstrap-controller", "The controllers to connect to.", metavar: "HOST:PORT");
+        CommandConfig = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        Alter = parser.Flag("--alter", "Change configurations.");
+        Describe = parser.Flag("--describe", "Show configurations.");
+        All = parser.Flag("--all", "Show all configurations, not only those that are set.");
+        _entityType = parser.Value("--entity-type", $"The entity type: {string.Join('/', Types)}.");
+        _entityName = parser.Value("--entity-name", "The entity name.");
+        _entityDefault = parser.Flag("--entity-default", "Use the default entity of the type.");
+        AddConfig = parser.Value("--add-config", "Configurations to set, as k1=v1,k2=[v1,v2].");
+        AddConfigFile = parser.Value("--add-config-file", "A file of configurations to set.", metavar: "VALUE");
+        DeleteConfig = parser.Value("--delete-config", "Comma-separated list of configuration keys to remove.");
         _shortcuts =
         [
-            (parser.Value("topic", "String", "The topic."), "topics"),
-            (parser.Value("broker", "String", "The broker's id."), "brokers"),
-            (parser.Value("broker-logger", "String", "The broker id, for its logger configuration."), "broker-loggers"),
-            (parser.Value("client", "String", "The client's id."), "clients"),
-            (parser.Value("user", "String", "The user."), "users"),
-            (parser.Value("ip", "String", "The address."), "ips"),
-            (parser.Value("client-metrics", "String", "The client metrics subscription."), "client-metrics"),
-            (parser.Value("group", "String", "The group."), "groups"),
+            (parser.Value("--topic", "The topic."), "topics"),
+            (parser.Value("--broker", "The broker's id."), "brokers"),
+            (parser.Value("--broker-logger", "The broker id, for its logger configuration."), "broker-loggers"),
+            (parser.Value("--client", "The client's id."), "clients"),
+            (parser.Value("--user", "The user."), "users"),
+            (parser.Value("--ip", "The address."), "ips"),
+            (parser.Value("--client-metrics", "The client metrics subscription."), "client-metrics"),
+            (parser.Value("--group", "The group."), "groups"),
         ];
         _defaults =
         [
-            (parser.Flag("client-defaults", "The defaults for all clients."), "clients"),
-            (parser.Flag("user-defaults", "The defaults for all users."), "users"),
-            (parser.Flag("broker-defaults", "The defaults for all brokers."), "brokers"),
-            (parser.Flag("ip-defaults", "The defaults for all IP addresses."), "ips"),
+            (parser.Flag("--client-defaults", "The defaults for all clients."), "clients"),
+            (parser.Flag("--user-defaults", "The defaults for all users."), "users"),
+            (parser.Flag("--broker-defaults", "The defaults for all brokers."), "brokers"),
+            (parser.Flag("--ip-defaults", "The defaults for all IP addresses."), "ips"),
         ];
-        parser.Flag("force", "Has no effect: this tool never prompts.");
+        parser.Flag("--force", "Has no effect: this tool never prompts.");
     }
 
-    public OptionParser Parser { get; } =
+    public ArgumentParser Parser { get; } =
         new(
             "Shows and changes configurations of topics, brokers, broker loggers, groups and client metrics subscriptions, and quotas of users, "
                 + "clients and addresses."
         );
 
-    public OptionSpec BootstrapServer { get; }
+    public Argument BootstrapServer { get; }
 
-    public OptionSpec BootstrapController { get; }
+    public Argument BootstrapController { get; }
 
-    public OptionSpec CommandConfig { get; }
+    public Argument CommandConfig { get; }
 
-    public OptionSpec Alter { get; }
+    public Argument Alter { get; }
 
-    public OptionSpec Describe { get; }
+    public Argument Describe { get; }
 
-    public OptionSpec All { get; }
+    public Argument All { get; }
 
-    public OptionSpec AddConfig { get; }
+    public Argument AddConfig { get; }
 
-    public OptionSpec AddConfigFile { get; }
+    public Argument AddConfigFile { get; }
 
-    public OptionSpec DeleteConfig { get; }
+    public Argument DeleteConfig { get; }
 
     /// <summary>Validates the options and returns the entity types and any names, in matching order. An empty name denotes the default entity.</summary>
-    public ConfigsEntity Check(OptionSet options)
+    public ConfigsEntity Check(ArgumentSet options)
     {
         if (options.Has(Alter) == options.Has(Describe))
             throw new VerbException("Command must include exactly one action: --describe, --alter");
@@ -99,7 +99,7 @@ internal sealed class ConfigsOptions
         return entity.Types.Count == entity.Names.Count ? entity : throw new VerbException("An entity name must be specified for every entity type");
     }
 
-    private void CheckTypes(OptionSet options, IReadOnlyList<string> types)
+    private void CheckTypes(ArgumentSet options, IReadOnlyList<string> types)
     {
         if (types.Distinct(StringComparer.Ordinal).Count() != types.Count)
             throw new VerbException(
@@ -124,7 +124,7 @@ internal sealed class ConfigsOptions
             throw new VerbException("--entity-{type,name,default} should not be used in conjunction with specific entity flags");
     }
 
-    private void CheckNames(OptionSet options, ConfigsEntity entity)
+    private void CheckNames(ArgumentSet options, ConfigsEntity entity)
     {
         var type = entity.Types[0];
         var hasName = entity.Names.Any(name => name.Length > 0);
@@ -151,7 +151,7 @@ internal sealed class ConfigsOptions
             );
     }
 
-    private ConfigsEntity Entity(OptionSet options)
+    private ConfigsEntity Entity(ArgumentSet options)
     {
         List<string> types = [.. options.ValuesOf(_entityType)];
         List<string> names = [];
@@ -177,10 +177,10 @@ internal sealed class ConfigsOptions
         return new ConfigsEntity(types, names);
 
         // An empty name often comes from an unset shell variable. Kafka would alter the default entity.
-        string Named(OptionSpec option, string name) =>
+        string Named(Argument option, string name) =>
             name.Length > 0 || !options.Has(Alter)
                 ? name
-                : throw new VerbException($"--{option.Names[0]} is empty; use --{_entityDefault.Names[0]} to alter the default entity");
+                : throw new VerbException($"{option.Names[0]} is empty; use {_entityDefault.Names[0]} to alter the default entity");
     }
 }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
 using Barnabas.Operations;
@@ -15,8 +15,8 @@ internal sealed class ConfigsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.Describe]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.Describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         var entity = _all.Check(options);
         var type = entity.Types[0];
         var name = entity.Names.Count > 0 ? entity.Names[0] : null;
@@ -111,7 +111,7 @@ internal sealed class ConfigsVerb : Verb
         }
     }
 
-    private async Task UsersAsync(VerbContext context, AdminClient admin, ConfigsEntity entity, OptionSet options)
+    private async Task UsersAsync(VerbContext context, AdminClient admin, ConfigsEntity entity, ArgumentSet options)
     {
         var quotas = new QuotaConfigs(admin, entity);
         var credentials = new ScramConfigs(admin, entity);
@@ -129,10 +129,10 @@ internal sealed class ConfigsVerb : Verb
         await quotas.AlterAsync(context, Added(options), Deleted(options));
     }
 
-    private List<string> Deleted(OptionSet options) =>
+    private List<string> Deleted(ArgumentSet options) =>
         [.. options.ValuesOf(_all.DeleteConfig).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))];
 
-    private async Task AlterAsync(VerbContext context, AdminClient admin, OptionSet options, string type, string entity)
+    private async Task AlterAsync(VerbContext context, AdminClient admin, ArgumentSet options, string type, string entity)
     {
         var changes = new List<AlterConfig>();
         foreach (var (key, value) in Added(options))
@@ -192,7 +192,7 @@ internal sealed class ConfigsVerb : Verb
             throw new VerbException($"Invalid broker logger(s): {string.Join(',', missing)}");
     }
 
-    private Dictionary<string, string> Added(OptionSet options)
+    private Dictionary<string, string> Added(ArgumentSet options)
     {
         var configs = ToolClients.LoadProperties(options.ValueOf(_all.AddConfigFile));
         foreach (var (key, value) in options.ValuesOf(_all.AddConfig).SelectMany(BracketedList.Parse))

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -16,8 +16,8 @@ internal sealed class ConsumerGroupsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.List, _all.Describe]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.List, _all.Describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         if (options.Has(_all.ValidateRegex))
             return Validate(context, options.Required(_all.ValidateRegex));
         _all.Check(options, context.Error);
@@ -61,7 +61,7 @@ internal sealed class ConsumerGroupsVerb : Verb
         return 0;
     }
 
-    private async Task<IReadOnlyList<string>> GroupsAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task<IReadOnlyList<string>> GroupsAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         if (!options.Has(_all.AllGroups))
             return options.ValuesOf(_all.Group);
@@ -71,7 +71,7 @@ internal sealed class ConsumerGroupsVerb : Verb
     private async Task<List<GroupListing>> ListingsAsync(
         VerbContext context,
         AdminClient admin,
-        OptionSet options,
+        ArgumentSet options,
         IReadOnlyCollection<string> states,
         IReadOnlyCollection<string> types
     )
@@ -84,7 +84,7 @@ internal sealed class ConsumerGroupsVerb : Verb
             .ToList();
     }
 
-    private async Task ListAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task ListAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var withType = options.Has(_all.Type);
         var withState = options.Has(_all.State);
@@ -127,7 +127,7 @@ internal sealed class ConsumerGroupsVerb : Verb
         return names;
     }
 
-    private async Task DeleteAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task DeleteAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var groups = await GroupsAsync(context, admin, options);
         var outcomes = await admin.DeleteGroupsAsync(groups, options.MillisecondsOf(_all.Timeout), context.Stop);
@@ -147,7 +147,7 @@ internal sealed class ConsumerGroupsVerb : Verb
         throw new VerbException("", 1);
     }
 
-    private async Task DeleteOffsetsAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task DeleteOffsetsAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var group = options.Required(_all.Group);
         var timeout = options.MillisecondsOf(_all.Timeout);

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -8,7 +8,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.ConsumerGroups;
 
 /// <summary>kafka-consumer-groups --describe.</summary>
-internal sealed class GroupDescriber(VerbContext context, AdminClient admin, ConsumerGroupsOptions all, OptionSet options)
+internal sealed class GroupDescriber(VerbContext context, AdminClient admin, ConsumerGroupsOptions all, ArgumentSet options)
 {
     private const string None = "-";
 

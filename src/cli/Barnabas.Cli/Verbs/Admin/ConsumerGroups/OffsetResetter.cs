@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -7,7 +7,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.ConsumerGroups;
 
 /// <summary>kafka-consumer-groups --reset-offsets.</summary>
-internal sealed class OffsetResetter(VerbContext context, AdminClient admin, ConsumerGroupsOptions all, OptionSet options)
+internal sealed class OffsetResetter(VerbContext context, AdminClient admin, ConsumerGroupsOptions all, ArgumentSet options)
 {
     private readonly TimeSpan _timeout = options.MillisecondsOf(all.Timeout);
 

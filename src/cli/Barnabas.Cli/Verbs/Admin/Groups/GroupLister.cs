@@ -1,11 +1,11 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 
 namespace Barnabas.Cli.Verbs.Admin.Groups;
 
 /// <summary>Lists the groups of one type for kafka-share-groups and kafka-streams-groups.</summary>
-internal sealed class GroupLister(VerbContext context, AdminClient admin, GroupToolOptions all, OptionSet options, string groupType)
+internal sealed class GroupLister(VerbContext context, AdminClient admin, GroupToolOptions all, ArgumentSet options, string groupType)
 {
     public Task<IReadOnlyList<GroupListing>> ListAsync(IReadOnlyCollection<string> states) =>
         admin.ListGroupsAsync(states, [groupType], options.MillisecondsOf(all.Timeout), context.Stop);
@@ -14,7 +14,7 @@ internal sealed class GroupLister(VerbContext context, AdminClient admin, GroupT
     public async Task<IReadOnlyList<string>> SelectedIdsAsync() =>
         options.Has(all.AllGroups) ? [.. (await ListAsync([])).Select(group => group.GroupId)] : options.ValuesOf(all.Group);
 
-    public static List<string> ParseStates(GroupToolOptions all, OptionSet options, string[] validStates)
+    public static List<string> ParseStates(GroupToolOptions all, ArgumentSet options, string[] validStates)
     {
         if (!options.HasArgument(all.State))
             return [];

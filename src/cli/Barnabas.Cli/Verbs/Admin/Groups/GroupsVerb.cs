@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.ConsumerGroups;
 using Barnabas.Client.Admin;
 
@@ -12,22 +12,22 @@ internal sealed class GroupsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Lists groups of all types.");
-        var server = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to.", required: true);
-        var config = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
-        var list = parser.Flag("list", "List groups.");
-        var type = parser.Value("group-type", "String: type", "Groups of this type only: classic, consumer, share or streams.");
-        var protocol = parser.Value("protocol", "String: protocol", "Groups of this protocol only.");
-        var consumer = parser.Flag("consumer", "Consumer groups only.");
-        var share = parser.Flag("share", "Share groups only.");
-        var streams = parser.Flag("streams", "Streams groups only.");
-        if (parser.ParseOrPrint(context, arguments, [list], needsArguments: false) is not { } options)
-            return 0;
+        var parser = new ArgumentParser("Lists groups of all types.");
+        var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", required: true, metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var list = parser.Flag("--list", "List groups.");
+        var type = parser.Value("--group-type", "Groups of this type only: classic, consumer, share or streams.");
+        var protocol = parser.Value("--protocol", "Groups of this protocol only.");
+        var consumer = parser.Flag("--consumer", "Consumer groups only.");
+        var share = parser.Flag("--share", "Share groups only.");
+        var streams = parser.Flag("--streams", "Streams groups only.");
+        var options = parser.WithJson(list).Parse(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         if (!options.Has(list))
             throw new VerbException("Command must include exactly one action: --list.");
         if (options.Has(type) && !Types.Contains(options.Required(type), StringComparer.OrdinalIgnoreCase))
             throw new VerbException($"--group-type must be a valid group type: {string.Join(", ", Types)}.");
-        foreach (var shortcut in (OptionSpec[])[consumer, share, streams])
+        foreach (var shortcut in (Argument[])[consumer, share, streams])
             options.Forbid(shortcut, type, protocol, consumer, share, streams);
         await using var admin = ToolClients.Admin(context, options, server, config);
         var groups = await admin.ListGroupsAsync([], [], cancellationToken: context.Stop);
@@ -53,15 +53,7 @@ internal sealed class GroupsVerb : Verb
         }
     }
 
-    private static bool Matches(
-        GroupListing group,
-        OptionSet options,
-        OptionSpec type,
-        OptionSpec protocol,
-        OptionSpec consumer,
-        OptionSpec share,
-        OptionSpec streams
-    )
+    private static bool Matches(GroupListing group, ArgumentSet options, Argument type, Argument protocol, Argument consumer, Argument share, Argument streams)
     {
         var name = (group.Type ?? "").ToLowerInvariant();
         if (options.Has(consumer))

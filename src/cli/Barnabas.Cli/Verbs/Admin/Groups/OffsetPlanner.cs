@@ -1,12 +1,12 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.Groups;
 
 /// <summary>Computes the target offsets of --reset-offsets for consumer and streams groups.</summary>
-internal sealed class OffsetPlanner(VerbContext context, AdminClient admin, ResetScenarios all, OptionSet options, TimeSpan timeout)
+internal sealed class OffsetPlanner(VerbContext context, AdminClient admin, ResetScenarios all, ArgumentSet options, TimeSpan timeout)
 {
     /// <summary>Reads the group's target offsets from the --from-file CSV.</summary>
     public async Task<Dictionary<TopicPartition, long>> FromFileAsync(string group)

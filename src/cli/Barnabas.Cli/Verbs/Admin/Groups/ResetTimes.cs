@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
+using Barnabas.Configuration;
 
 namespace Barnabas.Cli.Verbs.Admin.Groups;
 
@@ -20,19 +21,14 @@ internal static partial class ResetTimes
 
     /// <summary>Subtracts an ISO 8601 duration (<c>P1DT2H</c>) from a time.</summary>
     /// <exception cref="VerbException">The duration is invalid.</exception>
-    public static long Before(DateTimeOffset now, string duration)
-    {
-        var match = Duration().Match(duration);
-        if (!match.Success || match.Groups.Values.Skip(1).All(group => !group.Success))
-            throw new VerbException($"Text cannot be parsed to a Duration: {duration}; a day is P1D, two and a half hours are PT2H30M");
-        double Part(int group) => match.Groups[group].Success ? double.Parse(match.Groups[group].ValueSpan, CultureInfo.InvariantCulture) : 0;
-        return Math.Max(0, now.ToUnixTimeMilliseconds() - (long)(1000 * (Part(1) * 86400 + Part(2) * 3600 + Part(3) * 60 + Part(4))));
-    }
+    public static long Before(DateTimeOffset now, string duration) =>
+        IsoDuration.Before(
+            now,
+            IsoDuration.Parse(duration)
+                ?? throw new VerbException($"Text cannot be parsed to a Duration: {duration}; a day is P1D, two and a half hours are PT2H30M")
+        );
 
     // Require the year first; in other formats the day and month are ambiguous.
     [GeneratedRegex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T")]
     private static partial Regex Date();
-
-    [GeneratedRegex(@"^P(?:(-?\d+)D)?(?:T(?=[-\d])(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$", RegexOptions.IgnoreCase)]
-    private static partial Regex Duration();
 }

@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Client.Admin;
 using Barnabas.Operations.Snapshots;
 
@@ -8,15 +9,12 @@ namespace Barnabas.Cli.Verbs.Admin.Maintenance;
 /// <summary>Base class for the commands that work on a snapshot of the cluster. Declares their connection and output options.</summary>
 internal abstract class MaintenanceVerb : Verb
 {
-    private readonly Argument _bootstrapServer;
-    private readonly Argument _commandConfig;
     private readonly Argument _timeout;
 
     protected MaintenanceVerb(string command, string description, int defaultTimeoutMs)
     {
         Parser = new ArgumentParser($"barnabas {command}", description) { HelpStatus = 0 };
-        _bootstrapServer = Parser.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
-        _commandConfig = Parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        Connection = new ConnectionOptions(Parser);
         _timeout = Parser.Value(
             "--timeout-ms",
             "The timeout of each request that reads the cluster's state.",
@@ -29,6 +27,8 @@ internal abstract class MaintenanceVerb : Verb
 
     protected ArgumentParser Parser { get; }
 
+    protected ConnectionOptions Connection { get; }
+
     protected Argument Json { get; }
 
     protected ClientPathReader ClientPaths { get; private set; } = null!;
@@ -39,7 +39,7 @@ internal abstract class MaintenanceVerb : Verb
     {
         var call = Parser.Parse(arguments);
         var timeout = RequestTimeout = TimeSpan.FromMilliseconds(PositiveValueOf(call, _timeout));
-        var (options, environment) = (ToolClients.AdminOptions(call.Required(_bootstrapServer), call.ValueOf(_commandConfig)), ToolEnvironment.Of(context));
+        var (options, environment) = (AdminClientOptions.Parse(Connection.ClientPropertiesOf(call)), ToolEnvironment.Of(context));
         ClientPaths = new ClientPathReader(options, environment, timeout);
         await using var admin = new AdminClient(options, environment);
         return await RunAsync(context, call, admin, new SnapshotReader(admin, context.Time, timeout));

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Replication;
 using Barnabas.Protocol;
 
@@ -10,16 +10,15 @@ internal sealed class DeleteRecordsVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Deletes the records of partitions up to given offsets.");
-        var server = parser.Value("bootstrap-server", "String: server(s) to use for bootstrapping", "REQUIRED: The servers to connect to.");
+        var parser = new ArgumentParser("Deletes the records of partitions up to given offsets.");
+        var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
         var file = parser.Value(
-            "offset-json-file",
-            "String: Offset json file path",
-            "REQUIRED: A file with {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}; offset -1 means up to the high watermark."
+            "--offset-json-file",
+            "REQUIRED: A file with {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}; offset -1 means up to the high watermark.",
+            metavar: "FILE"
         );
-        var config = parser.Value("command-config", "String: command config property file path", "Properties of the admin client.");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var options = parser.ParseOrHelp(arguments);
         options.Require(server, file);
         var offsets = Read(options.Required(file));
         await using var admin = ToolClients.Admin(context, options, server, config);

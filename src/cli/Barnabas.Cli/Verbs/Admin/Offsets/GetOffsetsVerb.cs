@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -11,36 +11,28 @@ internal sealed class GetOffsetsVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Shows offsets of partitions.");
-        var server = parser.Value("bootstrap-server", "String: HOST1:PORT1,...,HOST3:PORT3", "REQUIRED. The servers to connect to.");
-        var oldServer = parser.Value("broker-list", "String: HOST1:PORT1,...,HOST3:PORT3", "The older name of --bootstrap-server.");
+        var parser = new ArgumentParser("Shows offsets of partitions.");
+        var server = parser.Value("--bootstrap-server/--broker-list", "REQUIRED. The servers to connect to.", metavar: "HOST:PORT");
         var topicPartitions = parser.Value(
-            "topic-partitions",
-            "String: topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3",
-            "Comma-separated topic:partition patterns. The partition is a number, a range with an exclusive end, or omitted for all."
+            "--topic-partitions",
+            "Comma-separated topic:partition patterns. The partition is a number, a range with an exclusive end, or omitted for all.",
+            metavar: "VALUE"
         );
-        var topic = parser.Value("topic", "String: topic", "The topic, or a regular expression. Defaults to all topics.");
-        var partitions = parser.Value("partitions", "String: partition ids", "Comma-separated list of partitions. Defaults to all partitions.");
-        var time = parser.Value(
-            "time",
-            "String: <timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or "
-                + "earliest-pending-upload",
-            "A timestamp, to find the first offset at or after it, or a special value.",
-            "latest"
-        );
-        var config = parser.Value("command-config", "String: config file", "Properties of the admin client.");
-        var excludeInternal = parser.Flag("exclude-internal-topics", "Exclude internal topics.");
-        if (Parse(parser, context, arguments, server, oldServer) is not { } options)
-            return 0;
-        if (!options.Has(oldServer))
-            options.Require(server);
+        var topic = parser.Value("--topic", "The topic, or a regular expression. Defaults to all topics.");
+        var partitions = parser.Value("--partitions", "Comma-separated list of partitions. Defaults to all partitions.", metavar: "LIST");
+        var time = parser.Value("--time", "A timestamp, to find the first offset at or after it, or a special value.", defaultValue: "latest");
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var excludeInternal = parser.Flag("--exclude-internal-topics", "Exclude internal topics.");
+        var options = Parse(parser.WithJson(), arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
+        options.Require(server);
         if (options.Has(topicPartitions) && (options.Has(topic) || options.Has(partitions)))
             throw new VerbException("Error occurred: --topic-partitions cannot be used with --topic or --partitions");
         var spec = ParseTime(options.Required(time));
         var filter = options.Has(topicPartitions)
             ? PartitionFilter.ParsePatterns(options.Required(topicPartitions))
             : PartitionFilter.Of(options.ValueOf(topic), options.ValueOf(partitions));
-        await using var admin = ToolClients.Admin(context, options.ValueOf(server) ?? options.ValueOf(oldServer), options.ValueOf(config));
+        await using var admin = ToolClients.Admin(context, options, server, config);
         try
         {
             await PrintAsync(context, admin, filter, spec, options.Has(excludeInternal));
@@ -52,11 +44,11 @@ internal sealed class GetOffsetsVerb : Verb
         }
     }
 
-    private static OptionSet? Parse(OptionParser parser, VerbContext context, IReadOnlyList<string> arguments, OptionSpec server, OptionSpec oldServer)
+    private static ArgumentSet Parse(ArgumentParser parser, IReadOnlyList<string> arguments)
     {
         try
         {
-            return parser.ParseOrPrint(context, arguments, [server, oldServer]);
+            return parser.ParseOrHelp(arguments);
         }
         catch (OptionException error)
         {

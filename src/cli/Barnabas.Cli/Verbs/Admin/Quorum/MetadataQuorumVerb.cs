@@ -105,8 +105,9 @@ internal sealed class MetadataQuorumVerb : Verb
 
     private async Task AddAsync(VerbContext context, AdminClient admin, ArgumentSet call)
     {
-        var path = call.ValueOf(_commandConfig)
-            ?? throw new VerbException("You must supply the configuration file of the controller you are adding when using add-controller.");
+        var path = call.Given.Contains(_commandConfig)
+            ? call.Required(_commandConfig)
+            : throw new VerbException("You must supply the configuration file of the controller you are adding when using add-controller.");
         var config = BrokerConfig.Create(StateDirectory.OfProcess.ExpandNode(ToolClients.LoadProperties(path)));
         var (directoryId, endpoints) = await ReadVoterAsync(context, config);
         if (!call.Has(_addDryRun))

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -13,23 +13,22 @@ internal sealed class LeaderElectionVerb(bool preferredOnly) : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "This tool attempts to elect a new leader for a set of topic partitions. "
                 + "The type of elections supported are preferred replicas and unclean replicas."
         );
-        var server = parser.Value("bootstrap-server", "host:port", "REQUIRED: The servers to connect to.");
-        var config = parser.Value("command-config", "config file", "Properties of the admin client.");
-        var oldConfig = parser.Value("admin.config", "config file", "(DEPRECATED) The former name of --command-config.");
-        var file = parser.Value("path-to-json-file", "Path to JSON file", "A file of partitions: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}.");
-        var topic = parser.Value("topic", "topic name", "The topic of one partition.");
-        var partition = parser.Value("partition", "Integer: partition id", "The partition of the topic.");
-        var all = parser.Flag("all-topic-partitions", "Run the election for all eligible partitions.");
-        var type = parser.Value("election-type", "election type", "REQUIRED: preferred, or unclean if no in-sync replica is available.");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        var oldConfig = parser.Value("--admin.config", "(DEPRECATED) The former name of --command-config.", metavar: "FILE");
+        var file = parser.Value("--path-to-json-file", "A file of partitions: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1}]}.", metavar: "FILE");
+        var topic = parser.Value("--topic", "The topic of one partition.", metavar: "NAME");
+        var partition = parser.Value("--partition", "The partition of the topic.", metavar: "N");
+        var all = parser.Flag("--all-topic-partitions", "Run the election for all eligible partitions.");
+        var type = parser.Value("--election-type", "REQUIRED: preferred, or unclean if no in-sync replica is available.");
+        var options = parser.ParseOrHelp(arguments);
         var missing = new[] { server, preferredOnly ? null : type }.Where(option => option is not null && !options.Has(option)).ToList();
         if (missing.Count > 0)
-            throw new VerbException($"Missing required option(s): {string.Join(", ", missing.Select(option => option!.Names[0]))}");
+            throw new VerbException($"Missing required option(s): {string.Join(", ", missing.Select(option => option!.Name))}");
         options.Forbid(config, oldConfig);
         var isUnclean = !preferredOnly && TypeOf(options, type);
         var chosen = new[] { options.Has(topic), options.Has(all), options.Has(file) }.Count(given => given);
@@ -48,7 +47,7 @@ internal sealed class LeaderElectionVerb(bool preferredOnly) : Verb
         return Report(context, outcomes, isUnclean ? "UNCLEAN" : "PREFERRED");
     }
 
-    private static bool TypeOf(OptionSet options, OptionSpec type)
+    private static bool TypeOf(ArgumentSet options, Argument type)
     {
         return options.Required(type).ToLowerInvariant() switch
         {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -10,8 +10,8 @@ namespace Barnabas.Cli.Verbs.Admin.Replication;
 /// <summary>kafka-reassign-partitions: moves replicas between brokers and between the log directories of a broker.</summary>
 internal sealed class ReassignPartitionsVerb : Verb
 {
-    private readonly OptionParser _parser = new("This tool helps to move topic partitions between replicas.");
-    private readonly OptionSpec _server,
+    private readonly ArgumentParser _parser = new("This tool helps to move topic partitions between replicas.");
+    private readonly Argument _server,
         _config,
         _generate,
         _execute,
@@ -25,57 +25,52 @@ internal sealed class ReassignPartitionsVerb : Verb
         _preserve,
         _noRack,
         _wait;
-    private readonly OptionSpec _json,
+    private readonly Argument _json,
         _controller,
         _keepFactor;
-    private readonly OptionSpec _throttle,
+    private readonly Argument _throttle,
         _directoryThrottle,
         _timeout;
 
     public ReassignPartitionsVerb()
     {
-        _server = _parser.OptionalValue("bootstrap-server", "String: Server(s) to use for bootstrapping", "The servers to connect to.");
-        _controller = _parser.OptionalValue(
-            "bootstrap-controller",
-            "String: bootstrap controller to connect to",
-            "The controllers to connect to, with --cancel and --list."
-        );
-        _config = _parser.Value("command-config", "String: Admin client property file", "Properties of the admin client.");
-        _verify = _parser.Flag("verify", "Show the status of a reassignment, and remove throttles once it is complete.");
-        _generate = _parser.Flag("generate", "Propose a reassignment of topics to brokers; nothing is changed.");
-        _execute = _parser.Flag("execute", "Begin a reassignment.");
-        _cancel = _parser.Flag("cancel", "Stop a reassignment.");
-        _list = _parser.Flag("list", "List ongoing reassignments.");
+        _server = _parser.OptionalValue("--bootstrap-server", "The servers to connect to.", metavar: "HOST:PORT");
+        _controller = _parser.OptionalValue("--bootstrap-controller", "The controllers to connect to, with --cancel and --list.", metavar: "HOST:PORT");
+        _config = _parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        _verify = _parser.Flag("--verify", "Show the status of a reassignment, and remove throttles once it is complete.");
+        _generate = _parser.Flag("--generate", "Propose a reassignment of topics to brokers; nothing is changed.");
+        _execute = _parser.Flag("--execute", "Begin a reassignment.");
+        _cancel = _parser.Flag("--cancel", "Stop a reassignment.");
+        _list = _parser.Flag("--list", "List ongoing reassignments.");
         _file = _parser.Value(
-            "reassignment-json-file",
-            "String: manual assignment json file path",
-            "The reassignment: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"replicas\":[1],\"log_dirs\":[\"dir1\"]}],\"version\":1}."
+            "--reassignment-json-file",
+            "The reassignment: {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"replicas\":[1],\"log_dirs\":[\"dir1\"]}],\"version\":1}.",
+            metavar: "FILE"
         );
         _topicsFile = _parser.Value(
-            "topics-to-move-json-file",
-            "String: topics to reassign json file path",
-            "The topics for --generate: {\"topics\":[{\"topic\":\"foo\"}],\"version\":1}."
+            "--topics-to-move-json-file",
+            "The topics for --generate: {\"topics\":[{\"topic\":\"foo\"}],\"version\":1}.",
+            metavar: "FILE"
         );
-        _brokers = _parser.Value("broker-list", "String: brokerlist", "The brokers for --generate, as 0,1,2.");
-        _additional = _parser.Flag("additional", "Proceed even if other reassignments are in progress.");
-        _preserve = _parser.Flag("preserve-throttles", "Leave throttles as they are.");
-        _keepFactor = _parser.Flag("disallow-replication-factor-change", "Reject changes to the replication factor.");
-        _noRack = _parser.Flag("disable-rack-aware", "Disable rack-aware assignment.");
-        _throttle = _parser.Value("throttle", "Long: throttle", "The throttle for moves between brokers, in bytes per second.");
+        _brokers = _parser.Value("--broker-list", "The brokers for --generate, as 0,1,2.", metavar: "LIST");
+        _additional = _parser.Flag("--additional", "Proceed even if other reassignments are in progress.");
+        _preserve = _parser.Flag("--preserve-throttles", "Leave throttles as they are.");
+        _keepFactor = _parser.Flag("--disallow-replication-factor-change", "Reject changes to the replication factor.");
+        _noRack = _parser.Flag("--disable-rack-aware", "Disable rack-aware assignment.");
+        _throttle = _parser.Value("--throttle", "The throttle for moves between brokers, in bytes per second.", metavar: "N");
         _directoryThrottle = _parser.Value(
-            "replica-alter-log-dirs-throttle",
-            "Long: replicaAlterLogDirsThrottle",
-            "The throttle for moves between log directories, in bytes per second."
+            "--replica-alter-log-dirs-throttle",
+            "The throttle for moves between log directories, in bytes per second.",
+            metavar: "N"
         );
-        _wait = _parser.Flag("wait", "With --execute or --verify: wait until all replicas have moved, then verify. Not available in Apache Kafka.");
-        _json = _parser.Flag("json", "With --list: print JSON, one object per row. Not available in Apache Kafka.");
-        _timeout = _parser.Value("timeout", "Long: timeout", "Milliseconds to wait for log directories.", "10000");
+        _wait = _parser.Flag("--wait", "With --execute or --verify: wait until all replicas have moved, then verify. Not available in Apache Kafka.");
+        _json = _parser.Flag("--json", "With --list: print JSON, one object per row. Not available in Apache Kafka.");
+        _timeout = _parser.Value("--timeout", "Milliseconds to wait for log directories.", defaultValue: "10000", metavar: "MS");
     }
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _parser.ParseOrHelp(arguments);
         var actions = new[] { _generate, _execute, _verify, _cancel, _list };
         if (actions.Count(options.Has) != 1)
             throw new VerbException("Command must include exactly one action: --generate, --execute, --verify, --cancel, --list");

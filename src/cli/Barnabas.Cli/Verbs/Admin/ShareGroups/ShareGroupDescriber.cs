@@ -1,13 +1,13 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.ShareGroups;
 
 /// <summary>kafka-share-groups --describe.</summary>
-internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin, ShareGroupsOptions all, OptionSet options)
+internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin, ShareGroupsOptions all, ArgumentSet options)
 {
     private const string None = "-";
 

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -15,8 +15,8 @@ internal sealed class ShareGroupsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.List, _all.Describe]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.List, _all.Describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         _all.Check(options);
         await using var admin = ToolClients.Admin(context, options, _all.BootstrapServer, _all.CommandConfig);
         var timeout = options.MillisecondsOf(_all.Timeout);
@@ -83,7 +83,7 @@ internal sealed class ShareGroupsVerb : Verb
         return 1;
     }
 
-    private async Task<int> DeleteOffsetsAsync(VerbContext context, AdminClient admin, OptionSet options, TimeSpan timeout)
+    private async Task<int> DeleteOffsetsAsync(VerbContext context, AdminClient admin, ArgumentSet options, TimeSpan timeout)
     {
         IReadOnlyDictionary<string, Outcome<Done>> outcomes;
         try
@@ -104,7 +104,7 @@ internal sealed class ShareGroupsVerb : Verb
         return outcomes.Values.All(outcome => outcome.IsSuccess) ? 0 : 1;
     }
 
-    private async Task ResetAsync(VerbContext context, AdminClient admin, OptionSet options, TimeSpan timeout)
+    private async Task ResetAsync(VerbContext context, AdminClient admin, ArgumentSet options, TimeSpan timeout)
     {
         var group = options.Required(_all.Group);
         var described = (await admin.DescribeShareGroupsAsync([group], timeout: timeout, cancellationToken: context.Stop))[group];

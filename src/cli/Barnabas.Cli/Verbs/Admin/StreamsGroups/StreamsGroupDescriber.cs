@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -8,7 +8,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
 
 /// <summary>kafka-streams-groups --describe. As in Kafka, no members or lag are shown for an empty group.</summary>
-internal sealed class StreamsGroupDescriber(VerbContext context, AdminClient admin, StreamsGroupsOptions all, OptionSet options)
+internal sealed class StreamsGroupDescriber(VerbContext context, AdminClient admin, StreamsGroupsOptions all, ArgumentSet options)
 {
     private const string None = "-";
 

@@ -1,4 +1,4 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 
 namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
@@ -7,69 +7,41 @@ namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
 internal sealed class StreamsGroupsOptions : GroupToolOptions
 {
     public StreamsGroupsOptions()
-        : base("This tool helps to list, or describe streams groups.")
+        : base("This tool helps to list, or describe streams groups.", "streams")
     {
-        var parser = Parser;
-        Group = parser.Value("group", "String: streams group", "The streams group; may be repeated.");
-        AllGroups = parser.Flag("all-groups", "All streams groups.");
-        InputTopic = parser.Value("input-topic", "String: topic", "An input topic; may be repeated. With --reset-offsets, use topic:0,1 to select partitions.");
-        AllInputTopics = parser.Flag("all-input-topics", "All topics that the group's topology reads.");
-        List = parser.Flag("list", "List streams groups.");
-        Describe = parser.Flag("describe", "Show lag of streams groups, or their members or state.");
-        Delete = parser.Flag("delete", "Delete streams groups with their offsets.");
-        DeleteOffsets = parser.Flag("delete-offsets", "Delete offsets of a streams group.");
-        ResetOffsets = parser.Flag("reset-offsets", "Reset the offsets of inactive streams groups. Use --dry-run to preview and --execute to apply.");
-        DeleteInternalTopic = parser.Value("delete-internal-topic", "String", "With --reset-offsets --execute: delete this internal topic; may be repeated.");
-        DeleteAllInternalTopics = parser.Flag(
-            "delete-all-internal-topics",
+        InputTopic = Parser.Value(
+            "--input-topic",
+            "An input topic; may be repeated. With --reset-offsets, use topic:0,1 to select partitions.",
+            metavar: "TOPIC"
+        );
+        AllInputTopics = Parser.Flag("--all-input-topics", "All topics that the group's topology reads.");
+        DeleteInternalTopic = Parser.Value(
+            "--delete-internal-topic",
+            "With --reset-offsets --execute: delete this internal topic; may be repeated.",
+            metavar: "VALUE"
+        );
+        DeleteAllInternalTopics = Parser.Flag(
+            "--delete-all-internal-topics",
             "With --delete, or --reset-offsets --execute: delete all internal topics of the group."
         );
-        Export = parser.Flag("export", "Print the result as CSV.");
-        Reset = new ResetScenarios(parser, Group);
-        Offsets = parser.Flag("offsets", "With --describe: show lag. This is the default.");
-        State = parser.OptionalValue(
-            "state",
-            "String",
-            "With --describe: show the state. With --list: show states, or list groups in the states named: "
-                + "Assigning, Empty, Stable, Reconciling, Dead, NotReady."
-        );
-        Verbose = parser.Flag("verbose", "With --describe: show more.");
+        Export = Parser.Flag("--export", "Print the result as CSV.");
+        Reset = new ResetScenarios(Parser, Group);
     }
 
-    public override OptionSpec Group { get; }
+    public Argument InputTopic { get; }
 
-    public override OptionSpec AllGroups { get; }
+    public Argument AllInputTopics { get; }
 
-    public OptionSpec InputTopic { get; }
+    public Argument DeleteInternalTopic { get; }
 
-    public OptionSpec AllInputTopics { get; }
+    public Argument DeleteAllInternalTopics { get; }
 
-    public OptionSpec List { get; }
-
-    public override OptionSpec Describe { get; }
-
-    public OptionSpec Delete { get; }
-
-    public OptionSpec DeleteOffsets { get; }
-
-    public override OptionSpec ResetOffsets { get; }
-
-    public OptionSpec DeleteInternalTopic { get; }
-
-    public OptionSpec DeleteAllInternalTopics { get; }
-
-    public OptionSpec Export { get; }
+    public Argument Export { get; }
 
     public ResetScenarios Reset { get; }
 
-    public override OptionSpec Offsets { get; }
-
-    public override OptionSpec State { get; }
-
-    public OptionSpec Verbose { get; }
-
     /// <summary>Rejects missing or conflicting options.</summary>
-    public void Check(OptionSet options)
+    public void Check(ArgumentSet options)
     {
         options.Require(BootstrapServer);
         if (options.Has(Describe))
@@ -90,11 +62,11 @@ internal sealed class StreamsGroupsOptions : GroupToolOptions
         options.Forbid(List, Group, AllGroups, InputTopic);
         options.Forbid(Group, AllGroups);
         options.Forbid(InputTopic, List, Describe, AllInputTopics);
-        if (((OptionSpec[])[List, Describe, Delete, ResetOffsets, DeleteOffsets]).Count(options.Has) != 1)
+        if (((Argument[])[List, Describe, Delete, ResetOffsets, DeleteOffsets]).Count(options.Has) != 1)
             throw new OptionException("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.");
     }
 
-    private void CheckDeleteOffsets(OptionSet options)
+    private void CheckDeleteOffsets(ArgumentSet options)
     {
         if (!options.Has(Group) || (!options.Has(InputTopic) && !options.Has(AllInputTopics)))
             throw new OptionException($"Option {DeleteOffsets} takes the {Group} and one of these options: {AllInputTopics}, {InputTopic}");
@@ -102,12 +74,12 @@ internal sealed class StreamsGroupsOptions : GroupToolOptions
             throw new OptionException($"Option {DeleteOffsets} supports only one {Group} at a time, but found: [{string.Join(", ", groups)}]");
     }
 
-    private void CheckReset(OptionSet options)
+    private void CheckReset(ArgumentSet options)
     {
         RequireDryRunOrExecute(options);
         RequireGroups(options, ResetOffsets);
         Reset.ForbidMultiple(options);
-        foreach (var internalTopics in (OptionSpec[])[DeleteAllInternalTopics, DeleteInternalTopic])
+        foreach (var internalTopics in (Argument[])[DeleteAllInternalTopics, DeleteInternalTopic])
             if (options.Has(internalTopics) && !options.Has(Execute))
                 throw new OptionException($"Option {ResetOffsets} takes {Execute} when {internalTopics} is used.");
         if (!options.Has(AllInputTopics) && !options.Has(InputTopic) && !options.Has(Reset.FromFile))

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Protocol;
 
@@ -14,8 +14,8 @@ internal sealed class StreamsGroupsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.List, _all.Describe]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.List, _all.Describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         _all.Check(options);
         var states = options.Has(_all.List) ? GroupLister.ParseStates(_all, options, States) : [];
         await using var admin = ToolClients.Admin(context, options, _all.BootstrapServer, _all.CommandConfig);

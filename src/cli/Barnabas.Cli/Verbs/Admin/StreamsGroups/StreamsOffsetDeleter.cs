@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -8,7 +8,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
 
 /// <summary>kafka-streams-groups --delete-offsets.</summary>
-internal sealed class StreamsOffsetDeleter(VerbContext context, AdminClient admin, StreamsGroupsOptions all, OptionSet options)
+internal sealed class StreamsOffsetDeleter(VerbContext context, AdminClient admin, StreamsGroupsOptions all, ArgumentSet options)
 {
     private readonly TimeSpan _timeout = options.MillisecondsOf(all.Timeout);
 

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -7,7 +7,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
 
 /// <summary>kafka-streams-groups --reset-offsets.</summary>
-internal sealed class StreamsOffsetResetter(VerbContext context, AdminClient admin, StreamsGroupsOptions all, OptionSet options)
+internal sealed class StreamsOffsetResetter(VerbContext context, AdminClient admin, StreamsGroupsOptions all, ArgumentSet options)
 {
     private readonly TimeSpan _timeout = options.MillisecondsOf(all.Timeout);
 

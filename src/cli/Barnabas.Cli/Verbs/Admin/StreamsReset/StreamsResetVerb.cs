@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -9,10 +9,10 @@ namespace Barnabas.Cli.Verbs.Admin.StreamsReset;
 /// <summary>kafka-streams-application-reset: resets input topic offsets and deletes internal topics, so that an application reprocesses its input.</summary>
 internal sealed class StreamsResetVerb : Verb
 {
-    private readonly OptionParser _parser = new(
+    private readonly ArgumentParser _parser = new(
         "Resets a Streams application's input topic offsets and deletes its internal topics. Stop all instances first, and delete their local state afterwards."
     );
-    private readonly OptionSpec _server,
+    private readonly Argument _server,
         _config,
         _application,
         _inputs,
@@ -21,7 +21,7 @@ internal sealed class StreamsResetVerb : Verb
         _force,
         _oldConfig,
         _intermediates;
-    private readonly OptionSpec _earliest,
+    private readonly Argument _earliest,
         _latest,
         _offset,
         _datetime,
@@ -31,33 +31,36 @@ internal sealed class StreamsResetVerb : Verb
 
     public StreamsResetVerb()
     {
-        _application = _parser.Value("application-id", "String: id", "REQUIRED: The application's id.", required: true);
-        _server = _parser.Value("bootstrap-server", "String: server to connect to", "The servers to connect to.", "localhost:9092");
-        _config = _parser.Value("command-config", "String: file name", "Properties of the clients.");
-        _oldConfig = _parser.Value("config-file", "String: file name", "(DEPRECATED) The former name of --command-config.");
-        _inputs = _parser.Value("input-topics", "String: list", "The application's input topics, separated by commas.");
+        _application = _parser.Value("--application-id", "REQUIRED: The application's id.", required: true);
+        _server = _parser.Value("--bootstrap-server", "The servers to connect to.", defaultValue: "localhost:9092", metavar: "HOST:PORT");
+        _config = _parser.Value("--command-config", "Properties of the clients.", metavar: "FILE");
+        _oldConfig = _parser.Value("--config-file", "(DEPRECATED) The former name of --command-config.", metavar: "FILE");
+        _inputs = _parser.Value("--input-topics", "The application's input topics, separated by commas.", metavar: "LIST");
         _intermediates = _parser.Value(
-            "intermediate-topics",
-            "String: list",
-            "(DEPRECATED) Topics that the application writes and reads, separated by commas: their offsets are set to the end."
+            "--intermediate-topics",
+            "(DEPRECATED) Topics that the application writes and reads, separated by commas: their offsets are set to the end.",
+            metavar: "LIST"
         );
-        _internals = _parser.Value("internal-topics", "String: list", "The internal topics to delete, separated by commas. Defaults to all internal topics.");
-        _earliest = _parser.Flag("to-earliest", "Set offsets to the earliest.");
-        _latest = _parser.Flag("to-latest", "Set offsets to the latest.");
-        _offset = _parser.Value("to-offset", "Long", "Reset to this offset.");
-        _datetime = _parser.Value("to-datetime", "String", "Reset to a timestamp: YYYY-MM-DDThh:mm:ss.sss.");
-        _duration = _parser.Value("by-duration", "String", "Reset to the current time minus a duration: PnDTnHnMnS.");
-        _shift = _parser.Value("shift-by", "Long: number-of-offsets", "Move offsets by this number.");
-        _file = _parser.Value("from-file", "String", "Set offsets to those of a CSV file with lines of topic,partition,offset.");
-        _dryRun = _parser.Flag("dry-run", "Show the actions without performing them.");
-        _force = _parser.Flag("force", "Remove any remaining members from the group.");
+        _internals = _parser.Value(
+            "--internal-topics",
+            "The internal topics to delete, separated by commas. Defaults to all internal topics.",
+            metavar: "LIST"
+        );
+        _earliest = _parser.Flag("--to-earliest", "Set offsets to the earliest.");
+        _latest = _parser.Flag("--to-latest", "Set offsets to the latest.");
+        _offset = _parser.Value("--to-offset", "Reset to this offset.", metavar: "N");
+        _datetime = _parser.Value("--to-datetime", "Reset to a timestamp: YYYY-MM-DDThh:mm:ss.sss.");
+        _duration = _parser.Value("--by-duration", "Reset to the current time minus a duration: PnDTnHnMnS.");
+        _shift = _parser.Value("--shift-by", "Move offsets by this number.", metavar: "N");
+        _file = _parser.Value("--from-file", "Set offsets to those of a CSV file with lines of topic,partition,offset.");
+        _dryRun = _parser.Flag("--dry-run", "Show the actions without performing them.");
+        _force = _parser.Flag("--force", "Remove any remaining members from the group.");
     }
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
-        OptionSpec[] scenarios = [_offset, _datetime, _duration, _earliest, _latest, _file, _shift];
+        var options = _parser.Parse(arguments);
+        Argument[] scenarios = [_offset, _datetime, _duration, _earliest, _latest, _file, _shift];
         foreach (var scenario in scenarios)
             options.Forbid(scenario, scenarios);
         options.Forbid(_config, _oldConfig);
@@ -96,7 +99,7 @@ internal sealed class StreamsResetVerb : Verb
             _ = outcome.Value;
     }
 
-    private async Task<int> ResetAsync(VerbContext context, AdminClient admin, OptionSet options, string group, HashSet<string> topics, bool isDry)
+    private async Task<int> ResetAsync(VerbContext context, AdminClient admin, ArgumentSet options, string group, HashSet<string> topics, bool isDry)
     {
         var inputs = Existing(context, options, _inputs, "input", topics);
         var intermediates = Existing(context, options, _intermediates, "intermediate", topics);
@@ -133,7 +136,7 @@ internal sealed class StreamsResetVerb : Verb
         return isMissing ? 1 : 0;
     }
 
-    private static (List<string> Found, bool IsMissing) Existing(VerbContext context, OptionSet options, OptionSpec option, string kind, HashSet<string> topics)
+    private static (List<string> Found, bool IsMissing) Existing(VerbContext context, ArgumentSet options, Argument option, string kind, HashSet<string> topics)
     {
         var named = List(options.ValueOf(option));
         var missing = named.Where(t => !topics.Contains(t)).ToList();
@@ -145,7 +148,7 @@ internal sealed class StreamsResetVerb : Verb
     private async Task<Dictionary<TopicPartition, long>> TargetOffsetsAsync(
         VerbContext context,
         AdminClient admin,
-        OptionSet options,
+        ArgumentSet options,
         string group,
         List<TopicPartition> partitions,
         Dictionary<TopicPartition, long> first,
@@ -182,7 +185,7 @@ internal sealed class StreamsResetVerb : Verb
         return partitions.ToDictionary(p => p, p => found[p] >= 0 ? found[p] : last[p]);
     }
 
-    private async Task DeleteInternalAsync(VerbContext context, AdminClient admin, OptionSet options, string group, HashSet<string> topics, bool isDry)
+    private async Task DeleteInternalAsync(VerbContext context, AdminClient admin, ArgumentSet options, string group, HashSet<string> topics, bool isDry)
     {
         var own = topics
             .Where(t =>

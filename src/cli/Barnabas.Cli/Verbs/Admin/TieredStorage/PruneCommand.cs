@@ -1,8 +1,8 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Protocol;
 using Barnabas.Server;
-using Barnabas.Server.Jvm;
 using Barnabas.Tiering.Ownership;
 using Barnabas.Tiering.Restore;
 
@@ -13,8 +13,7 @@ internal sealed class PruneCommand
 {
     private readonly Argument _from;
     private readonly Argument _storageConfig;
-    private readonly Argument _bootstrapServer;
-    private readonly Argument _commandConfig;
+    private readonly ConnectionOptions _connection;
     private readonly Argument _topicId;
     private readonly Argument _beyondLogEnd;
     private readonly Argument _otherHistory;
@@ -36,8 +35,7 @@ internal sealed class PruneCommand
             "A properties file with the rsm.config.* keys of S3, such as a broker's. If unset, the AWS environment variables apply.",
             metavar: "FILE"
         );
-        _bootstrapServer = Parser.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
-        _commandConfig = Parser.Value("--command-config", "Properties of the clients, such as security settings.", metavar: "FILE");
+        _connection = new ConnectionOptions(Parser);
         _topicId = Parser.Repeated("--topic-id", "Prune only this topic, even if it may belong to another cluster.", metavar: "ID");
         _beyondLogEnd = Parser.Flag("--beyond-log-end", "Also delete segments with records beyond the end of their partition's log.");
         _otherHistory = Parser.Flag("--other-history", "Also delete segments with records that their partition has replaced, as after a restored backup.");
@@ -64,10 +62,9 @@ internal sealed class PruneCommand
     {
         var (isDryRun, named) = (call.Has(_dryRun), call.ValuesOf(_topicId).Select(ParseId).ToHashSet());
         context.Listing = call.Has(_json) ? new JsonListing() : null;
-        var properties = ToolClients.LoadProperties(call.ValueOf(_commandConfig));
-        properties["bootstrap.servers"] = call.Required(_bootstrapServer);
+        var properties = _connection.ClientPropertiesOf(call);
         using var store = new SourceStore(context, call.Required(_from), call.ValueOf(_storageConfig), isWritable: !isDryRun);
-        await using var cluster = new PrunedCluster(LoginFile.Complete(properties), ToolEnvironment.Of(context), context.Stop);
+        await using var cluster = new PrunedCluster(properties, ToolEnvironment.Of(context), context.Stop);
 
         var topics = await store.ListAsync(name: null);
         var view = await cluster.ReadViewAsync(topics);

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Protocol;
 using Barnabas.Server;
-using Barnabas.Server.Jvm;
 using Barnabas.Tiering.Restore;
 using Barnabas.Tiering.Stores;
 
@@ -21,8 +21,6 @@ internal sealed class TieredStorageVerb : Verb
     )
     {
         HelpStatus = 0,
-        CommandsTitle = "commands",
-        CommandsMetavar = "COMMAND",
     };
 
     private readonly PruneCommand _prune;
@@ -31,8 +29,7 @@ internal sealed class TieredStorageVerb : Verb
     private readonly Source _restore;
     private readonly Argument _topic;
     private readonly Argument _topicId;
-    private readonly Argument _bootstrapServer;
-    private readonly Argument _commandConfig;
+    private readonly ConnectionOptions _connection;
     private readonly Argument _targetTopic;
     private readonly Argument _partitions;
     private readonly Argument _replicationFactor;
@@ -59,8 +56,7 @@ internal sealed class TieredStorageVerb : Verb
         _restore = new(restore);
         _topic = restore.Value("--topic", "The stored topic.", required: true, metavar: "TOPIC");
         _topicId = restore.Value("--topic-id", "The ID of the stored topic. Required if several have its name.", metavar: "ID");
-        _bootstrapServer = restore.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
-        _commandConfig = restore.Value("--command-config", "Properties of the clients, such as security settings.", metavar: "FILE");
+        _connection = new ConnectionOptions(restore);
         _targetTopic = restore.Value("--target-topic", "The name of the new topic. Defaults to the stored name.", metavar: "TOPIC");
         _partitions = restore.Value(
             "--partitions",
@@ -147,11 +143,10 @@ internal sealed class TieredStorageVerb : Verb
             call.Has(_replicationFactor) ? (short)call.IntOf(_replicationFactor) : null,
             configs
         );
-        var properties = ToolClients.LoadProperties(call.ValueOf(_commandConfig));
-        properties["bootstrap.servers"] = call.Required(_bootstrapServer);
+        var properties = _connection.ClientPropertiesOf(call);
         var id = call.ValueOf(_topicId) is { } text ? ParseId(_topicId, text) : (Uuid?)null;
         var status = new StatusLine(context);
-        await using var target = new ClusterRestoreTarget(settings.Topic, LoginFile.Complete(properties), ToolEnvironment.Of(context), Warn);
+        await using var target = new ClusterRestoreTarget(settings.Topic, properties, ToolEnvironment.Of(context), Warn);
         TopicRestore restore;
         var isPlanned = false;
         try

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
 using Barnabas.Configuration;
@@ -10,7 +10,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Cli.Verbs.Admin.Topics;
 
 /// <summary>kafka-topics --describe.</summary>
-internal sealed class TopicDescriber(VerbContext context, AdminClient admin, TopicsOptions all, OptionSet options)
+internal sealed class TopicDescriber(VerbContext context, AdminClient admin, TopicsOptions all, ArgumentSet options)
 {
     private bool ReportsPartitionsOnly =>
         options.Has(all.Unavailable) || options.Has(all.UnderReplicated) || options.Has(all.UnderMinIsr) || options.Has(all.AtMinIsr);

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Configuration;
 
 namespace Barnabas.Cli.Verbs.Admin.Topics;
@@ -12,91 +12,83 @@ internal sealed class TopicsOptions
     public TopicsOptions()
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The Kafka server to connect to.");
-        CommandConfig = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
-        List = parser.Flag("list", "List all topics.");
-        Create = parser.Flag("create", "Create a topic.");
-        Delete = parser.Flag("delete", "Delete a topic.");
-        Alter = parser.Flag("alter", "Increase the number of partitions." + ConfigsHint);
-        Describe = parser.Flag("describe", "Show topics in detail.");
-        Topic = parser.Value("topic", "String: topic", "The topic name. Also accepts a regular expression, except with --create.");
-        TopicId = parser.Value("topic-id", "String: topic-id", "The id of the topic to describe.");
-        Config = parser.Value("config", "String: name=value", "A configuration override for the new topic; may be repeated." + ConfigsHint);
-        DeleteConfig = parser.Value("delete-config", "String: name", "No longer supported.");
-        Partitions = parser.Value("partitions", "Integer: # of partitions", "The number of partitions. With --create, uses the cluster default if unset.");
-        ReplicationFactor = parser.Value("replication-factor", "Integer: replication factor", "The replication factor. Uses the cluster default if unset.");
-        ReplicaAssignment = parser.Value(
-            "replica-assignment",
-            "String: broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , broker_id_for_part2_replica1 : ...",
-            "The brokers of each partition."
-        );
-        UnderReplicated = parser.Flag("under-replicated-partitions", "Describe only under-replicated partitions.");
-        Unavailable = parser.Flag("unavailable-partitions", "Describe only partitions without a live leader.");
-        UnderMinIsr = parser.Flag("under-min-isr-partitions", "Describe only partitions whose ISR is smaller than min.insync.replicas.");
-        AtMinIsr = parser.Flag("at-min-isr-partitions", "Describe only partitions whose ISR size equals min.insync.replicas.");
-        WithOverrides = parser.Flag("topics-with-overrides", "Describe only topics with configuration overrides.");
-        IfExists = parser.Flag("if-exists", "Do nothing if the topic does not exist.");
-        IfNotExists = parser.Flag("if-not-exists", "Do nothing if the topic exists.");
-        ExcludeInternal = parser.Flag("exclude-internal", "Exclude internal topics.");
-        PartitionLimit = parser.Value(
-            "partition-size-limit-per-response",
-            "Integer: maximum number of partitions per response",
-            "The maximum number of partitions in one response."
-        );
+        BootstrapServer = parser.Value("--bootstrap-server", "REQUIRED: The Kafka server to connect to.", metavar: "HOST:PORT");
+        CommandConfig = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
+        List = parser.Flag("--list", "List all topics.");
+        Create = parser.Flag("--create", "Create a topic.");
+        Delete = parser.Flag("--delete", "Delete a topic.");
+        Alter = parser.Flag("--alter", "Increase the number of partitions." + ConfigsHint);
+        Describe = parser.Flag("--describe", "Show topics in detail.");
+        Topic = parser.Value("--topic", "The topic name. Also accepts a regular expression, except with --create.");
+        TopicId = parser.Value("--topic-id", "The id of the topic to describe.");
+        Config = parser.Value("--config", "A configuration override for the new topic; may be repeated." + ConfigsHint, metavar: "KEY=VALUE");
+        DeleteConfig = parser.Value("--delete-config", "No longer supported.", metavar: "NAME");
+        Partitions = parser.Value("--partitions", "The number of partitions. With --create, uses the cluster default if unset.", metavar: "N");
+        ReplicationFactor = parser.Value("--replication-factor", "The replication factor. Uses the cluster default if unset.", metavar: "N");
+        ReplicaAssignment = parser.Value("--replica-assignment", "The brokers of each partition.", metavar: "VALUE");
+        UnderReplicated = parser.Flag("--under-replicated-partitions", "Describe only under-replicated partitions.");
+        Unavailable = parser.Flag("--unavailable-partitions", "Describe only partitions without a live leader.");
+        UnderMinIsr = parser.Flag("--under-min-isr-partitions", "Describe only partitions whose ISR is smaller than min.insync.replicas.");
+        AtMinIsr = parser.Flag("--at-min-isr-partitions", "Describe only partitions whose ISR size equals min.insync.replicas.");
+        WithOverrides = parser.Flag("--topics-with-overrides", "Describe only topics with configuration overrides.");
+        IfExists = parser.Flag("--if-exists", "Do nothing if the topic does not exist.");
+        IfNotExists = parser.Flag("--if-not-exists", "Do nothing if the topic exists.");
+        ExcludeInternal = parser.Flag("--exclude-internal", "Exclude internal topics.");
+        PartitionLimit = parser.Value("--partition-size-limit-per-response", "The maximum number of partitions in one response.", metavar: "N");
     }
 
-    public OptionParser Parser { get; } = new("Creates, deletes, describes and changes topics.");
+    public ArgumentParser Parser { get; } = new("Creates, deletes, describes and changes topics.");
 
-    public OptionSpec BootstrapServer { get; }
+    public Argument BootstrapServer { get; }
 
-    public OptionSpec CommandConfig { get; }
+    public Argument CommandConfig { get; }
 
-    public OptionSpec List { get; }
+    public Argument List { get; }
 
-    public OptionSpec Create { get; }
+    public Argument Create { get; }
 
-    public OptionSpec Delete { get; }
+    public Argument Delete { get; }
 
-    public OptionSpec Alter { get; }
+    public Argument Alter { get; }
 
-    public OptionSpec Describe { get; }
+    public Argument Describe { get; }
 
-    public OptionSpec Topic { get; }
+    public Argument Topic { get; }
 
-    public OptionSpec TopicId { get; }
+    public Argument TopicId { get; }
 
-    public OptionSpec Config { get; }
+    public Argument Config { get; }
 
-    public OptionSpec DeleteConfig { get; }
+    public Argument DeleteConfig { get; }
 
-    public OptionSpec Partitions { get; }
+    public Argument Partitions { get; }
 
-    public OptionSpec ReplicationFactor { get; }
+    public Argument ReplicationFactor { get; }
 
-    public OptionSpec ReplicaAssignment { get; }
+    public Argument ReplicaAssignment { get; }
 
-    public OptionSpec UnderReplicated { get; }
+    public Argument UnderReplicated { get; }
 
-    public OptionSpec Unavailable { get; }
+    public Argument Unavailable { get; }
 
-    public OptionSpec UnderMinIsr { get; }
+    public Argument UnderMinIsr { get; }
 
-    public OptionSpec AtMinIsr { get; }
+    public Argument AtMinIsr { get; }
 
-    public OptionSpec WithOverrides { get; }
+    public Argument WithOverrides { get; }
 
-    public OptionSpec IfExists { get; }
+    public Argument IfExists { get; }
 
-    public OptionSpec IfNotExists { get; }
+    public Argument IfNotExists { get; }
 
-    public OptionSpec ExcludeInternal { get; }
+    public Argument ExcludeInternal { get; }
 
-    public OptionSpec PartitionLimit { get; }
+    public Argument PartitionLimit { get; }
 
     /// <summary>Rejects missing or conflicting options.</summary>
-    public void Check(OptionSet options, TextWriter output, TextWriter error)
+    public void Check(ArgumentSet options, TextWriter output, TextWriter error)
     {
-        OptionSpec[] actions = [Alter, Create, Describe, List, Delete];
+        Argument[] actions = [Alter, Create, Describe, List, Delete];
         if (actions.Count(options.Has) != 1)
             throw new VerbException("Command must include exactly one action: --list, --describe, --create, --alter or --delete");
         if (options.Has(DeleteConfig))
@@ -132,12 +124,12 @@ internal sealed class TopicsOptions
         options.Forbid(ReplicaAssignment, Except(actions, Alter, Create));
         if (options.Has(Create))
             options.Forbid(ReplicaAssignment, Partitions, ReplicationFactor);
-        foreach (var report in (OptionSpec[])[UnderReplicated, UnderMinIsr, AtMinIsr, Unavailable])
+        foreach (var report in (Argument[])[UnderReplicated, UnderMinIsr, AtMinIsr, Unavailable])
             options.Forbid(report, [.. Except(actions, Describe), WithOverrides]);
         options.Forbid(IfExists, Except(actions, Alter, Delete, Describe));
         options.Forbid(IfNotExists, Except(actions, Create));
         options.Forbid(ExcludeInternal, Except(actions, List, Describe));
     }
 
-    private static OptionSpec[] Except(OptionSpec[] all, params OptionSpec[] excluded) => all.Where(option => !excluded.Contains(option)).ToArray();
+    private static Argument[] Except(Argument[] all, params Argument[] excluded) => all.Where(option => !excluded.Contains(option)).ToArray();
 }

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Topics;
@@ -15,8 +15,8 @@ internal sealed class TopicsVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments, [_all.List, _all.Describe]) is not { } options)
-            return 0;
+        var options = _all.Parser.WithJson(_all.List, _all.Describe).ParseOrHelp(arguments);
+        context.Listing = options.IsJsonRequested ? new JsonListing() : null;
         _all.Check(options, context.Out, context.Error);
         await using var admin = ToolClients.Admin(context, options, _all.BootstrapServer, _all.CommandConfig);
         try
@@ -53,7 +53,7 @@ internal sealed class TopicsVerb : Verb
             .ToList();
     }
 
-    private async Task CreateAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task CreateAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var name = options.Required(_all.Topic);
         var configs = ReadConfigs(options.ValuesOf(_all.Config));
@@ -95,7 +95,7 @@ internal sealed class TopicsVerb : Verb
         }
     }
 
-    private async Task ListAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task ListAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var topics = await FindAsync(context, admin, options.ValueOf(_all.Topic), options.Has(_all.ExcludeInternal));
         if (context.Listing is { } listing)
@@ -104,7 +104,7 @@ internal sealed class TopicsVerb : Verb
             context.Out.WriteLine(string.Join('\n', topics));
     }
 
-    private async Task AlterAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task AlterAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var topics = await FindTargetsAsync(context, admin, options);
         if (topics.Count == 0)
@@ -122,7 +122,7 @@ internal sealed class TopicsVerb : Verb
             _ = outcome.Value;
     }
 
-    private async Task DeleteAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task DeleteAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var topics = await FindTargetsAsync(context, admin, options);
         if (topics.Count == 0)
@@ -132,7 +132,7 @@ internal sealed class TopicsVerb : Verb
     }
 
     /// <summary>Finds the topics to alter or delete. An exact name match wins, because dots in the name would otherwise act as regex wildcards.</summary>
-    private async Task<List<string>> FindTargetsAsync(VerbContext context, AdminClient admin, OptionSet options)
+    private async Task<List<string>> FindTargetsAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var name = options.Required(_all.Topic);
         var topics = await FindAsync(context, admin, name, excludeInternal: false);

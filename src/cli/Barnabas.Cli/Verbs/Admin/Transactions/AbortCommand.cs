@@ -17,27 +17,17 @@ internal sealed class AbortCommand
 
     public AbortCommand(ArgumentParser parser)
     {
-        Command = parser.Command("abort", "abort a hanging transaction (requires administrative privileges)");
+        Command = parser.Command(
+            "abort",
+            "abort a hanging transaction (requires administrative privileges)",
+            "Specify --start-offset. Brokers older than 3.0 need --producer-id, --producer-epoch and --coordinator-epoch instead."
+        );
         _topic = Command.Value("--topic", "topic name", required: true);
         _partition = Command.Value("--partition", "partition number", required: true, type: ArgumentType.Integer);
         _startOffset = Command.Value("--start-offset", "start offset of the transaction to abort", type: ArgumentType.Long);
         _producerId = Command.Value("--producer-id", "producer id", type: ArgumentType.Long);
         _producerEpoch = Command.Value("--producer-epoch", "producer epoch", type: ArgumentType.Short);
         _coordinatorEpoch = Command.Value("--coordinator-epoch", "coordinator epoch", type: ArgumentType.Integer);
-        Command.Sections.Add(
-            new ArgumentSection(
-                "Brokers on versions 3.0 and above",
-                "For newer brokers, only the start offset of the transaction to be aborted is required",
-                [_startOffset]
-            )
-        );
-        Command.Sections.Add(
-            new ArgumentSection(
-                "Brokers on versions older than 3.0",
-                "For older brokers, you must provide all of these arguments",
-                [_producerId, _producerEpoch, _coordinatorEpoch]
-            )
-        );
     }
 
     public ArgumentParser Command { get; }

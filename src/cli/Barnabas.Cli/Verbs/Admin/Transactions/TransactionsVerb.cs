@@ -13,11 +13,7 @@ internal sealed class TransactionsVerb : Verb
         "kafka-transactions.sh",
         "This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and recover from hanging transactions."
     )
-    {
-        ShowsDefaults = false,
-        CommandsTitle = "commands",
-        CommandsMetavar = "COMMAND",
-    };
+    { };
 
     private readonly Argument _commandConfig;
     private readonly Argument _bootstrapServer;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Operations.Probing;
 
@@ -15,85 +15,84 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
     /// <summary>The <see cref="Offset"/> value for the latest offset.</summary>
     public const long Latest = -1;
 
-    private readonly OptionSpec _offset;
-    private readonly OptionSpec _fromBeginning;
-    private readonly OptionSpec _isolation;
+    private readonly Argument _offset;
+    private readonly Argument _fromBeginning;
+    private readonly Argument _isolation;
 
     public ConsoleConsumerOptions(SchemaTool? tool)
         : base(tool is null ? "Prints the records of topics." : $"Prints the {tool.Title} records of topics as JSON.")
     {
         var parser = Parser;
-        Topic = parser.Value("topic", "String: topic", "The topic to read.");
-        Include = parser.Value("include", "String: Java regex (String)", "A regular expression of the topics to read.");
-        Partition = parser.Value("partition", "Integer: partition", "The partition to read. Starts at the end unless --offset is specified.");
-        _offset = parser.Value("offset", "String: consume offset", "The offset to begin at: a number, earliest or latest.", "latest");
-        ConsumerProperty = parser.Value("consumer-property", "String: consumer_prop", "The older name of --command-property.");
-        ConsumerConfig = parser.Value("consumer.config", "String: config file", "The older name of --command-config.");
+        Topic = parser.Value("--topic", "The topic to read.");
+        Include = parser.Value("--include", "A regular expression of the topics to read.", metavar: "REGEX");
+        Partition = parser.Value("--partition", "The partition to read. Starts at the end unless --offset is specified.", metavar: "N");
+        _offset = parser.Value("--offset", "The offset to begin at: a number, earliest or latest.", defaultValue: "latest");
+        ConsumerProperty = parser.Value("--consumer-property", "The older name of --command-property.", metavar: "KEY=VALUE");
+        ConsumerConfig = parser.Value("--consumer.config", "The older name of --command-config.", metavar: "FILE");
         Formatter = parser.Value(
-            "formatter",
-            "String: class",
+            "--formatter",
             "The record formatter: DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, OffsetsMessageFormatter, "
                 + "GroupMetadataMessageFormatter or TransactionLogMessageFormatter.",
-            tool?.FormatterClass ?? "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
+            defaultValue: tool?.FormatterClass ?? "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
         );
-        Property = parser.Value("property", "String: prop", "The older name of --formatter-property.");
+        Property = parser.Value("--property", "The older name of --formatter-property.", metavar: "KEY=VALUE");
         FormatterProperty = parser.Value(
-            "formatter-property",
-            "String: prop",
+            "--formatter-property",
             "How records are printed, as key=value: print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers, "
                 + "print.value, key.separator, line.separator, headers.separator, null.literal, key.deserializer, value.deserializer, "
                 + "headers.deserializer."
-                + (tool is null ? "" : SchemaTool.FormatterHelp)
+                + (tool is null ? "" : SchemaTool.FormatterHelp),
+            metavar: "KEY=VALUE"
         );
-        _fromBeginning = parser.Flag("from-beginning", "Start at the earliest offset if the group has no committed offset.");
-        TimeoutMs = parser.Value("timeout-ms", "Long: timeout_ms", "Exit if no record arrives for this many milliseconds.");
-        SkipOnError = parser.Flag("skip-message-on-error", "Skip records that cannot be printed.");
+        _fromBeginning = parser.Flag("--from-beginning", "Start at the earliest offset if the group has no committed offset.");
+        TimeoutMs = parser.Value("--timeout-ms", "Exit if no record arrives for this many milliseconds.", metavar: "MS");
+        SkipOnError = parser.Flag("--skip-message-on-error", "Skip records that cannot be printed.");
         _isolation = parser.Value(
-            "isolation-level",
-            "String",
+            "--isolation-level",
             "Set to read_committed to exclude records of open and aborted transactions.",
-            "read_uncommitted"
+            defaultValue: "read_uncommitted",
+            metavar: "VALUE"
         );
-        Group = parser.Value("group", "String: consumer group id", "The consumer group.");
+        Group = parser.Value("--group", "The consumer group.");
         Since = parser.Value(
-            "since",
-            "String: time",
-            $"Print only records with this or a later timestamp: {TimeRange.Notations}. Not available in Apache Kafka."
+            "--since",
+            $"Print only records with this or a later timestamp: {TimeRange.Notations}. Not available in Apache Kafka.",
+            metavar: "TIME"
         );
-        Until = parser.Value("until", "String: time", "Print only records with an earlier timestamp, and then exit. Not available in Apache Kafka.");
-        Key = parser.Value("key", "String: key", "Print only records with exactly this key. Not available in Apache Kafka.");
+        Until = parser.Value("--until", "Print only records with an earlier timestamp, and then exit. Not available in Apache Kafka.", metavar: "TIME");
+        Key = parser.Value("--key", "Print only records with exactly this key. Not available in Apache Kafka.");
     }
 
-    public OptionSpec Topic { get; }
+    public Argument Topic { get; }
 
-    public OptionSpec Include { get; }
+    public Argument Include { get; }
 
-    public OptionSpec Partition { get; }
+    public Argument Partition { get; }
 
-    public OptionSpec Formatter { get; }
+    public Argument Formatter { get; }
 
-    public OptionSpec Since { get; }
+    public Argument Since { get; }
 
-    public OptionSpec Until { get; }
+    public Argument Until { get; }
 
-    public OptionSpec Key { get; }
+    public Argument Key { get; }
 
-    public OptionSpec TimeoutMs { get; }
+    public Argument TimeoutMs { get; }
 
-    public OptionSpec SkipOnError { get; }
+    public Argument SkipOnError { get; }
 
-    protected override OptionSpec ConsumerProperty { get; }
+    protected override Argument ConsumerProperty { get; }
 
-    protected override OptionSpec ConsumerConfig { get; }
+    protected override Argument ConsumerConfig { get; }
 
-    protected override OptionSpec Property { get; }
+    protected override Argument Property { get; }
 
-    protected override OptionSpec FormatterProperty { get; }
+    protected override Argument FormatterProperty { get; }
 
-    protected override OptionSpec Group { get; }
+    protected override Argument Group { get; }
 
     /// <summary>Rejects missing or conflicting options.</summary>
-    public void Check(OptionSet options, TextWriter output)
+    public void Check(ArgumentSet options, TextWriter output)
     {
         options.RequireOne(Topic, Include);
         if (options.Has(Partition))
@@ -116,7 +115,7 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
     }
 
     /// <summary>The starting offset.</summary>
-    public long Offset(OptionSet options)
+    public long Offset(ArgumentSet options)
     {
         if (!options.Has(_offset))
             return options.Has(_fromBeginning) ? Earliest : Latest;
@@ -132,7 +131,7 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
     }
 
     /// <summary>The consumer's configuration.</summary>
-    public Dictionary<string, string> ConsumerProperties(OptionSet options)
+    public Dictionary<string, string> ConsumerProperties(ArgumentSet options)
     {
         var (properties, groupId) = LoadProperties(options);
         if (groupId is not null && options.Has(Partition))
@@ -147,7 +146,7 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
         return properties;
     }
 
-    private void SetOffsetReset(OptionSet options, Dictionary<string, string> properties)
+    private void SetOffsetReset(ArgumentSet options, Dictionary<string, string> properties)
     {
         if (!properties.TryGetValue("auto.offset.reset", out var reset))
             properties["auto.offset.reset"] = options.Has(_fromBeginning) ? "earliest" : "latest";
@@ -155,8 +154,8 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
             throw new VerbException($"Can't simultaneously specify --from-beginning and 'auto.offset.reset={reset}', please remove one option");
     }
 
-    public bool IsFromBeginning(OptionSet options) => options.Has(_fromBeginning);
+    public bool IsFromBeginning(ArgumentSet options) => options.Has(_fromBeginning);
 
     /// <summary>The group that the user specified, or null.</summary>
-    public string? GroupOf(OptionSet options) => LoadProperties(options).GroupId;
+    public string? GroupOf(ArgumentSet options) => LoadProperties(options).GroupId;
 }

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
 using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Client;
@@ -24,8 +24,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options, tool is null ? context.Out : context.Error);
         var environment = ToolEnvironment.Of(context);
         var logger = environment.LoggerFactory.CreateLogger("org.apache.kafka.tools.consumer.ConsoleConsumer");
@@ -33,7 +32,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
         var known = new ToolProperties(properties);
         var consumerOptions = ConsumerOptions.Parse(LoginFile.Complete(_all.ConsumerProperties(options)));
         using var decoder = SchemaTool.All.Any(format => format.FormatterClass == className)
-            ? new SchemaFieldDecoder(known, consumerOptions.EnableAutoCommit, context.Stop)
+            ? new SchemaFieldDecoder(known, _all.ClientFile(options), consumerOptions.EnableAutoCommit, context.Stop)
             : null;
         var formatter = decoder is null ? MessageFormatters.Create(className, properties, logger) : new DefaultMessageFormatter(known, decoder, logger);
         await context.Out.FlushAsync();
@@ -117,7 +116,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
         }
     }
 
-    private void Subscribe(BatchConsumer consumer, OptionSet options)
+    private void Subscribe(BatchConsumer consumer, ArgumentSet options)
     {
         if (options.Has(_all.Include))
         {
@@ -148,7 +147,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
         }
     }
 
-    private TimeSpan Timeout(OptionSet options) =>
+    private TimeSpan Timeout(ArgumentSet options) =>
         options.Has(_all.TimeoutMs) && options.LongOf(_all.TimeoutMs) is >= 0 and <= int.MaxValue and var timeout
             ? TimeSpan.FromMilliseconds(timeout)
             : System.Threading.Timeout.InfiniteTimeSpan;

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
@@ -15,7 +15,7 @@ namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 /// Explains why a console consumer prints nothing, or only some records. It adds the mistakes in the command line to the causes that <see cref="Diagnoser"/>
 /// finds. Runs alongside the consumer, and changes nothing.
 /// </summary>
-internal sealed class ConsumerHints(VerbContext context, ConsoleConsumerOptions all, OptionSet options, Func<bool> isIdle)
+internal sealed class ConsumerHints(VerbContext context, ConsoleConsumerOptions all, ArgumentSet options, Func<bool> isIdle)
 {
     // A dead member or a forgotten transaction shows only after some seconds. A consumer that runs for days must not keep querying the cluster.
     private const int Observations = 3;

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -10,7 +10,7 @@ using Barnabas.Server.Jvm;
 namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 
 /// <summary>Prints the records of <c>--since</c> and <c>--until</c>. It follows the topics until the end of the range has passed.</summary>
-internal sealed class TimeRangeReader(VerbContext context, ConsoleConsumerOptions all, OptionSet options, RecordPrinter printer)
+internal sealed class TimeRangeReader(VerbContext context, ConsoleConsumerOptions all, ArgumentSet options, RecordPrinter printer)
 {
     /// <exception cref="VerbException">A bound is invalid.</exception>
     public static TimeRange Parse(VerbContext context, string? since, string? until)

@@ -1,6 +1,6 @@
 using System.Text.Unicode;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
@@ -22,11 +22,12 @@ internal sealed class ConsoleProducerVerb(SchemaTool? tool = null) : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options, tool is null ? context.Out : context.Error);
         var properties = new ToolProperties(_all.ReaderProperties(options));
-        using var encoder = _all.Format(options) is { } format ? new SchemaLineEncoder(format.Type, _all.Topic(options), properties) : null;
+        using var encoder = _all.Format(options) is { } format
+            ? new SchemaLineEncoder(format.Type, _all.Topic(options), properties, _all.ClientFile(options))
+            : null;
         var reader = new LineRecordReader(properties);
         if (reader.Warning is { } warning)
             context.Error.WriteLine($"WARN {warning}");

@@ -1,4 +1,4 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 using Barnabas.Client.Consumer.Sharing;
 
@@ -7,67 +7,66 @@ namespace Barnabas.Cli.Verbs.Clients.ConsoleShareConsumer;
 /// <summary>The options of kafka-console-share-consumer.</summary>
 internal sealed class ConsoleShareConsumerOptions : ConsoleConsumerOptionsBase
 {
-    private readonly OptionSpec _topic;
-    private readonly OptionSpec _reject;
-    private readonly OptionSpec _release;
+    private readonly Argument _topic;
+    private readonly Argument _reject;
+    private readonly Argument _release;
 
     public ConsoleShareConsumerOptions()
         : base("This tool helps to read data from Kafka topics using share groups and outputs it to standard output.")
     {
         var parser = Parser;
-        _topic = parser.Value("topic", "String: topic", "The topic to read.");
-        ConsumerProperty = parser.Value("consumer-property", "String: consumer_prop", "(DEPRECATED) The former name of --command-property.");
-        ConsumerConfig = parser.Value("consumer-config", "String: config file", "(DEPRECATED) The former name of --command-config.");
+        _topic = parser.Value("--topic", "The topic to read.");
+        ConsumerProperty = parser.Value("--consumer-property", "(DEPRECATED) The former name of --command-property.", metavar: "KEY=VALUE");
+        ConsumerConfig = parser.Value("--consumer-config", "(DEPRECATED) The former name of --command-config.", metavar: "FILE");
         Formatter = parser.Value(
-            "formatter",
-            "String: class",
+            "--formatter",
             "The record formatter: DefaultMessageFormatter, LoggingMessageFormatter or NoOpMessageFormatter.",
-            "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
+            defaultValue: "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
         );
-        Property = parser.Value("property", "String: prop", "(DEPRECATED) The former name of --formatter-property.");
+        Property = parser.Value("--property", "(DEPRECATED) The former name of --formatter-property.", metavar: "KEY=VALUE");
         FormatterProperty = parser.Value(
-            "formatter-property",
-            "String: prop",
+            "--formatter-property",
             "How records are printed, as key=value: print.timestamp, print.key, print.offset, print.delivery, print.epoch, print.partition, "
                 + "print.headers, print.value, key.separator, line.separator, headers.separator, null.literal, key.deserializer, value.deserializer, "
-                + "headers.deserializer."
+                + "headers.deserializer.",
+            metavar: "KEY=VALUE"
         );
-        TimeoutMs = parser.Value("timeout-ms", "Integer: timeout_ms", "Exit if no record arrives for this many milliseconds.");
-        _reject = parser.Flag("reject", "Reject records: they are not delivered again.");
-        _release = parser.Flag("release", "Release records: they are delivered again.");
-        RejectOnError = parser.Flag("reject-message-on-error", "Reject records that cannot be printed, instead of exiting.");
-        Group = parser.Value("group", "String: share group id", "The share group.");
+        TimeoutMs = parser.Value("--timeout-ms", "Exit if no record arrives for this many milliseconds.", metavar: "MS");
+        _reject = parser.Flag("--reject", "Reject records: they are not delivered again.");
+        _release = parser.Flag("--release", "Release records: they are delivered again.");
+        RejectOnError = parser.Flag("--reject-message-on-error", "Reject records that cannot be printed, instead of exiting.");
+        Group = parser.Value("--group", "The share group.");
     }
 
-    public OptionSpec Formatter { get; }
+    public Argument Formatter { get; }
 
-    public OptionSpec TimeoutMs { get; }
+    public Argument TimeoutMs { get; }
 
-    public OptionSpec RejectOnError { get; }
+    public Argument RejectOnError { get; }
 
-    protected override OptionSpec ConsumerProperty { get; }
+    protected override Argument ConsumerProperty { get; }
 
-    protected override OptionSpec ConsumerConfig { get; }
+    protected override Argument ConsumerConfig { get; }
 
-    protected override OptionSpec Property { get; }
+    protected override Argument Property { get; }
 
-    protected override OptionSpec FormatterProperty { get; }
+    protected override Argument FormatterProperty { get; }
 
-    protected override OptionSpec Group { get; }
+    protected override Argument Group { get; }
 
-    public string Topic(OptionSet options) => options.Required(_topic);
+    public string Topic(ArgumentSet options) => options.Required(_topic);
 
     /// <summary>The acknowledgement type for printed records.</summary>
-    public AcknowledgeType AcknowledgeType(OptionSet options) =>
+    public AcknowledgeType AcknowledgeType(ArgumentSet options) =>
         options.Has(_reject) ? Client.Consumer.Sharing.AcknowledgeType.Reject
         : options.Has(_release) ? Client.Consumer.Sharing.AcknowledgeType.Release
         : Client.Consumer.Sharing.AcknowledgeType.Accept;
 
     /// <summary>Rejects missing or conflicting options, and warns about deprecated ones.</summary>
-    public void Check(OptionSet options, TextWriter output)
+    public void Check(ArgumentSet options, TextWriter output)
     {
         if (!options.Has(_topic))
-            throw new OptionException($"--{_topic.Names[0]} is a required argument");
+            throw new OptionException($"{_topic.Names[0]} is a required argument");
         options.Require(BootstrapServer);
         if (options.Has(_reject) && options.Has(_release))
             throw new OptionException("At most one of --reject and --release may be specified.");
@@ -75,7 +74,7 @@ internal sealed class ConsoleShareConsumerOptions : ConsoleConsumerOptionsBase
     }
 
     /// <summary>The consumer's configuration.</summary>
-    public Dictionary<string, string> ConsumerProperties(OptionSet options)
+    public Dictionary<string, string> ConsumerProperties(ArgumentSet options)
     {
         var (properties, groupId) = LoadProperties(options);
         properties["bootstrap.servers"] = options.Required(BootstrapServer);

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
 using Barnabas.Client;
@@ -21,8 +21,7 @@ internal sealed class ConsoleShareConsumerVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options, context.Out);
         var environment = ToolEnvironment.Of(context);
         var logger = environment.LoggerFactory.CreateLogger("org.apache.kafka.tools.consumer.ConsoleShareConsumer");
@@ -45,7 +44,7 @@ internal sealed class ConsoleShareConsumerVerb : Verb
         }
     }
 
-    private async Task<int> ReadAsync(VerbContext context, BytesConsumer consumer, RecordPrinter printer, OptionSet options, ILogger logger)
+    private async Task<int> ReadAsync(VerbContext context, BytesConsumer consumer, RecordPrinter printer, ArgumentSet options, ILogger logger)
     {
         var type = _all.AcknowledgeType(options);
         var timeout =

@@ -1,11 +1,11 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Operations;
 using Barnabas.Operations.DeadLetters;
-using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Verbs.Clients.DeadLetters;
 
@@ -20,8 +20,6 @@ internal sealed class DeadLettersVerb : Verb
     )
     {
         HelpStatus = 0,
-        CommandsTitle = "commands",
-        CommandsMetavar = "COMMAND",
     };
 
     private readonly Source _list;
@@ -64,9 +62,7 @@ internal sealed class DeadLettersVerb : Verb
     {
         var call = _parser.ParseOrHelp(ExtraCommands.MoveCommandToFront(arguments));
         var source = call.Command == _list.Command ? _list : _replay;
-        var properties = ToolClients.LoadProperties(call.ValueOf(source.CommandConfig));
-        properties["bootstrap.servers"] = call.Required(source.BootstrapServer);
-        var settings = LoginFile.Complete(properties);
+        var settings = source.Connection.ClientPropertiesOf(call);
         var (topic, environment) = (call.Required(source.Topic), ToolEnvironment.Of(context));
         await using var admin = new AdminClient(AdminClientOptions.Parse(settings), environment);
         var member = ConsumerOptions.Parse(settings) with { GroupId = call.Required(source.Group) };
@@ -124,10 +120,7 @@ internal sealed class DeadLettersVerb : Verb
 
         public Argument Topic { get; } = command.Value("--topic", "The dead letter topic.", required: true, metavar: "TOPIC");
 
-        public Argument BootstrapServer { get; } =
-            command.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
-
-        public Argument CommandConfig { get; } = command.Value("--command-config", "Properties of the clients, such as security settings.", metavar: "FILE");
+        public ConnectionOptions Connection { get; } = new(command);
 
         public Argument Group { get; } =
             command.Value("--group", "The consumer group that stores the progress of replays.", defaultValue: DefaultGroup, metavar: "GROUP");

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Analysis;
 using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Relaying;
@@ -15,20 +15,19 @@ internal sealed class AnalyserCommand : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms analyser [OPTION...]\nClassifies readings as NORMAL or CRITICAL using moving averages, thresholds and failures, "
                 + "then writes and displays the results. Delivery is at least once: offsets are committed after the results are acknowledged."
         );
         var servers = FmsRun.BootstrapServer(parser);
-        var input = parser.Value("input", "String: topic", "The topic to consume readings from.", FmsTopics.SensorData);
-        var output = parser.Value("output", "String: topic", "The topic to write results to.", FmsTopics.SensorAlerts);
-        var group = parser.Value("group", "String: group", "The consumer group; several analysers of one group share the work.", "fms-analyser");
-        var sensor = parser.Value("sensor-threshold", "Number: value", "The alert threshold for sensor values.", "90");
-        var motor = parser.Value("motor-threshold", "Number: value", "The alert threshold for motor values.", "1500");
-        var window = parser.Value("window", "Integer: readings", "How many readings a moving average covers.", "10");
-        var quiet = parser.Flag("quiet", "Do not display results.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var input = parser.Value("--input", "The topic to consume readings from.", defaultValue: FmsTopics.SensorData, metavar: "TOPIC");
+        var output = parser.Value("--output", "The topic to write results to.", defaultValue: FmsTopics.SensorAlerts, metavar: "TOPIC");
+        var group = parser.Value("--group", "The consumer group; several analysers of one group share the work.", defaultValue: "fms-analyser");
+        var sensor = parser.Value("--sensor-threshold", "The alert threshold for sensor values.", defaultValue: "90", metavar: "VALUE");
+        var motor = parser.Value("--motor-threshold", "The alert threshold for motor values.", defaultValue: "1500", metavar: "VALUE");
+        var window = parser.Value("--window", "How many readings a moving average covers.", defaultValue: "10", metavar: "N");
+        var quiet = parser.Flag("--quiet", "Do not display results.");
+        var options = parser.Parse(arguments);
         var relay = new RelayOptions
         {
             BootstrapServers = FmsRun.Servers(options, servers),
@@ -53,8 +52,8 @@ internal sealed class AnalyserCommand : Verb
         return 0;
     }
 
-    private static double Threshold(OptionSet options, OptionSpec option) =>
+    private static double Threshold(ArgumentSet options, Argument option) =>
         double.TryParse(options.Required(option), NumberStyles.Float, CultureInfo.InvariantCulture, out var value) && double.IsFinite(value)
             ? value
-            : throw new OptionException($"Invalid value for --{option.Names[0]}: {options.Required(option)} is not a number");
+            : throw new OptionException($"Invalid value for {option.Names[0]}: {options.Required(option)} is not a number");
 }

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Drill;
 using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Simulation;
@@ -11,16 +11,15 @@ internal sealed class DrillCommand : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms drill [OPTION...]\nStarts a dedicated pipeline, takes down the API, the broker (kill -9) and the database in "
                 + "turn, and counts lost readings. Exits with code 1 if any were lost."
         );
-        var outage = parser.Value("outage", "Integer: seconds", "How long each outage lasts.", "3");
-        var interval = parser.Value("interval-ms", "Integer: ms", "The interval between a device's readings.", "50");
-        var devices = parser.Value("devices", "Integer: count", "The number of devices.", "5");
-        var sqlite = parser.Flag("sqlite", "Use SQLite even if PostgreSQL is installed.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var outage = parser.Value("--outage", "How long each outage lasts.", defaultValue: "3", metavar: "SECONDS");
+        var interval = parser.Value("--interval-ms", "The interval between a device's readings.", defaultValue: "50", metavar: "MS");
+        var devices = parser.Value("--devices", "The number of devices.", defaultValue: "5", metavar: "N");
+        var sqlite = parser.Flag("--sqlite", "Use SQLite even if PostgreSQL is installed.");
+        var options = parser.Parse(arguments);
         var drill = new DrillOptions
         {
             Outage = TimeSpan.FromSeconds(FmsRun.Number(options, outage, 1, 600)),

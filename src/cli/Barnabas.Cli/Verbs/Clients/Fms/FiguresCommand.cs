@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Figures;
 
 namespace Barnabas.Cli.Verbs.Clients.Fms;
@@ -9,18 +9,22 @@ internal sealed class FiguresCommand : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms figures [OPTION...]\nBenchmarks the pipeline on a dedicated node. Exits with code 1 if a performance goal is missed."
         );
         var defaults = new FiguresOptions();
-        var readings = parser.Value("readings", "Integer: count", "The number of readings in the throughput test.", Text(defaults.Readings));
-        var rate = parser.Value("rate", "Integer: count", "Readings per second in the latency test.", Text(defaults.PacedPerSecond));
-        var seconds = parser.Value("seconds", "Integer: seconds", "The duration of the latency test.", Text((int)defaults.PacedDuration.TotalSeconds));
-        var stored = parser.Value("stored", "Integer: count", "The number of readings in the storage test; 0 skips it.", Text(defaults.StoredReadings));
-        var devices = parser.Value("devices", "Integer: count", "The number of devices.", Text(defaults.Devices));
-        var partitions = parser.Value("partitions", "Integer: count", "Partitions of each topic.", Text(defaults.Partitions));
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var readings = parser.Value("--readings", "The number of readings in the throughput test.", defaultValue: Text(defaults.Readings), metavar: "N");
+        var rate = parser.Value("--rate", "Readings per second in the latency test.", defaultValue: Text(defaults.PacedPerSecond), metavar: "N");
+        var seconds = parser.Value("--seconds", "The duration of the latency test.", defaultValue: Text((int)defaults.PacedDuration.TotalSeconds));
+        var stored = parser.Value(
+            "--stored",
+            "The number of readings in the storage test; 0 skips it.",
+            defaultValue: Text(defaults.StoredReadings),
+            metavar: "N"
+        );
+        var devices = parser.Value("--devices", "The number of devices.", defaultValue: Text(defaults.Devices), metavar: "N");
+        var partitions = parser.Value("--partitions", "Partitions of each topic.", defaultValue: Text(defaults.Partitions), metavar: "N");
+        var options = parser.Parse(arguments);
         const int maximum = 100_000_000;
         var benchmarkOptions = new FiguresOptions
         {

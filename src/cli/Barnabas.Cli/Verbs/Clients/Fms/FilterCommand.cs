@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Relaying;
 
@@ -12,17 +12,16 @@ internal sealed class FilterCommand : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms filter --keyword WORD [OPTION...]\nCopies records whose value contains a keyword from one topic to another, at least once."
         );
         var servers = FmsRun.BootstrapServer(parser);
-        var keyword = parser.Value("keyword", "String: keyword", "REQUIRED: The keyword to match. Repeat the option to match any of several.");
-        var ignoreCase = parser.Flag("ignore-case", "Ignore ASCII case when matching.");
-        var input = parser.Value("input", "String: topic", "The topic to consume from.", FmsTopics.SensorAlerts);
-        var output = parser.Value("output", "String: topic", "The topic to write matching records to.", FmsTopics.CriticalAlerts);
-        var group = parser.Value("group", "String: group", "The consumer group.", "fms-filter");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var keyword = parser.Value("--keyword", "REQUIRED: The keyword to match. Repeat the option to match any of several.");
+        var ignoreCase = parser.Flag("--ignore-case", "Ignore ASCII case when matching.");
+        var input = parser.Value("--input", "The topic to consume from.", defaultValue: FmsTopics.SensorAlerts, metavar: "TOPIC");
+        var output = parser.Value("--output", "The topic to write matching records to.", defaultValue: FmsTopics.CriticalAlerts, metavar: "TOPIC");
+        var group = parser.Value("--group", "The consumer group.", defaultValue: "fms-filter");
+        var options = parser.ParseOrHelp(arguments);
         options.Require(keyword);
         if (options.ValuesOf(keyword).Any(string.IsNullOrEmpty))
             throw new OptionException("Invalid value for --keyword: it must not be empty");

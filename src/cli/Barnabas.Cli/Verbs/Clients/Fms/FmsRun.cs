@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Fms.Machinery;
 using Barnabas.Server;
@@ -64,22 +64,22 @@ internal static class FmsRun
 
     /// <summary>Parses an integer option and checks its range.</summary>
     /// <exception cref="OptionException">The value is not an integer or is out of range.</exception>
-    public static int Number(OptionSet options, OptionSpec option, int minimum, int maximum)
+    public static int Number(ArgumentSet options, Argument option, int minimum, int maximum)
     {
         var value = options.IntOf(option);
         return value >= minimum && value <= maximum
             ? value
             : throw new OptionException(
-                $"Invalid value for --{option.Names[0]}: "
+                $"Invalid value for {option.Names[0]}: "
                     + $"it must be from {minimum.ToString(CultureInfo.InvariantCulture)} to {maximum.ToString(CultureInfo.InvariantCulture)}."
             );
     }
 
     /// <summary>Addresses of brokers.</summary>
-    public static IReadOnlyList<string> Servers(OptionSet options, OptionSpec option) =>
+    public static IReadOnlyList<string> Servers(ArgumentSet options, Argument option) =>
         options.Required(option).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     /// <summary>Adds the --bootstrap-server option.</summary>
-    public static OptionSpec BootstrapServer(OptionParser parser) =>
-        parser.Value("bootstrap-server", "String: server(s)", "The brokers, as HOST1:PORT1,HOST2:PORT2.", "localhost:9092");
+    public static Argument BootstrapServer(ArgumentParser parser) =>
+        parser.Value("--bootstrap-server", "The brokers, as HOST1:PORT1,HOST2:PORT2.", defaultValue: "localhost:9092", metavar: "HOST:PORT");
 }

@@ -1,36 +1,46 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Storing;
 
 namespace Barnabas.Cli.Verbs.Clients.Fms;
 
 /// <summary>Command-line options for the demo pipeline.</summary>
-internal sealed class PipelineOptionSet(OptionParser parser)
+internal sealed class PipelineOptionSet(ArgumentParser parser)
 {
-    private readonly OptionSpec _port = parser.Value("port", "Integer: port", "The node's port; 0 picks a free port.", "9092");
-    private readonly OptionSpec _connectPort = parser.Value(
-        "connect-port",
-        "Integer: port",
+    private readonly Argument _port = parser.Value("--port", "The node's port; 0 picks a free port.", defaultValue: "9092");
+    private readonly Argument _connectPort = parser.Value(
+        "--connect-port",
         "The port of Kafka Connect's REST API; 0 picks a free port.",
-        "8083"
+        defaultValue: "8083",
+        metavar: "PORT"
     );
-    private readonly OptionSpec _consolePort = parser.Value("console-port", "Integer: port", "The port of the web console; 0 picks a free port.", "8080");
-    private readonly OptionSpec _simulatorPort = parser.Value("simulator-port", "Integer: port", "The simulator's port; 0 picks a free port.", "8000");
-    private readonly OptionSpec _data = parser.Value("data", "String: directory", "The node's data directory. Defaults to a temporary directory.");
-    private readonly OptionSpec _database = parser.Value(
-        "database",
-        "String: url",
-        "jdbc:postgresql://HOST:PORT/NAME or jdbc:sqlite:FILE. Defaults to a dedicated PostgreSQL instance, or SQLite if PostgreSQL is not installed."
+    private readonly Argument _consolePort = parser.Value(
+        "--console-port",
+        "The port of the web console; 0 picks a free port.",
+        defaultValue: "8080",
+        metavar: "PORT"
     );
-    private readonly OptionSpec _user = parser.Value("database-user", "String: user", "The user for --database.");
-    private readonly OptionSpec _password = parser.Value("database-password", "String: password", "The database user's password.");
-    private readonly OptionSpec _sqlite = parser.Flag("sqlite", "Use SQLite even if PostgreSQL is installed.");
-    private readonly OptionSpec _collect = parser.Value("collect-interval-ms", "Integer: ms", "The API polling interval.", "1000");
-    private readonly OptionSpec _keyword = parser.Value("keyword", "String: keyword", "A keyword for the filter; may be repeated.", "CRITICAL");
+    private readonly Argument _simulatorPort = parser.Value(
+        "--simulator-port",
+        "The simulator's port; 0 picks a free port.",
+        defaultValue: "8000",
+        metavar: "PORT"
+    );
+    private readonly Argument _data = parser.Value("--data", "The node's data directory. Defaults to a temporary directory.", metavar: "DIR");
+    private readonly Argument _database = parser.Value(
+        "--database",
+        "jdbc:postgresql://HOST:PORT/NAME or jdbc:sqlite:FILE. Defaults to a dedicated PostgreSQL instance, or SQLite if PostgreSQL is not installed.",
+        metavar: "URL"
+    );
+    private readonly Argument _user = parser.Value("--database-user", "The user for --database.");
+    private readonly Argument _password = parser.Value("--database-password", "The database user's password.", metavar: "VALUE");
+    private readonly Argument _sqlite = parser.Flag("--sqlite", "Use SQLite even if PostgreSQL is installed.");
+    private readonly Argument _collect = parser.Value("--collect-interval-ms", "The API polling interval.", defaultValue: "1000", metavar: "MS");
+    private readonly Argument _keyword = parser.Value("--keyword", "A keyword for the filter; may be repeated.", defaultValue: "CRITICAL");
     private readonly SimulatorOptionSet _simulator = new(parser);
 
     /// <exception cref="OptionException">A value is not valid.</exception>
-    public DemoPipelineOptions Read(OptionSet options)
+    public DemoPipelineOptions Read(ArgumentSet options)
     {
         var url = options.ValueOf(_database);
         var store = url is null ? null : new SensorStore(url, options.ValueOf(_user), options.ValueOf(_password));

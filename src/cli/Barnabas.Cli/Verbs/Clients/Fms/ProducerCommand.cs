@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Collecting;
 using Barnabas.Fms.Machinery;
 
@@ -10,17 +10,16 @@ internal sealed class ProducerCommand : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms producer [--test] [OPTION...]\nPolls the FMS API for each device and sends the readings to a topic, keyed by device number."
         );
         var servers = FmsRun.BootstrapServer(parser);
-        var topic = parser.Value("topic", "String: topic", "The topic to write readings to.", FmsTopics.SensorData);
-        var api = parser.Value("api", "String: url", "The FMS API.", "http://localhost:8000/");
-        var devices = parser.Value("devices", "Integer: count", "The number of devices to poll, numbered from 1.", "5");
-        var interval = parser.Value("interval-ms", "Integer: ms", "The polling interval.", "10000");
-        var test = parser.Flag("test", "Poll once. Exits with code 1 if a reading could not be fetched or sent.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var topic = parser.Value("--topic", "The topic to write readings to.", defaultValue: FmsTopics.SensorData);
+        var api = parser.Value("--api", "The FMS API.", defaultValue: "http://localhost:8000/", metavar: "URL");
+        var devices = parser.Value("--devices", "The number of devices to poll, numbered from 1.", defaultValue: "5", metavar: "N");
+        var interval = parser.Value("--interval-ms", "The polling interval.", defaultValue: "10000", metavar: "MS");
+        var test = parser.Flag("--test", "Poll once. Exits with code 1 if a reading could not be fetched or sent.");
+        var options = parser.Parse(arguments);
         if (!Uri.TryCreate(options.Required(api).TrimEnd('/') + "/", UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
             throw new OptionException($"Invalid value for --api: {options.Required(api)}; it must be http://HOST:PORT/");
         var pollInterval = TimeSpan.FromMilliseconds(FmsRun.Number(options, interval, 10, 3_600_000));

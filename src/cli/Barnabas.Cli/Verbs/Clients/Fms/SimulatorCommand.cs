@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Simulation;
 
 namespace Barnabas.Cli.Verbs.Clients.Fms;
@@ -9,15 +9,14 @@ internal sealed class SimulatorCommand : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms simulator [OPTION...]\nServes the FMS API: GET /1/ to /5/ return a reading; "
                 + "PUT and DELETE /faults/KIND inject and clear a fault."
         );
-        var url = parser.Value("listen", "String: url", "Where the API listens.", "http://localhost:8000");
-        var fault = parser.Value("fault", "String: fault", "A fault to inject at startup: failing=DEVICE, slow=MS, errors or down; may be repeated.");
+        var url = parser.Value("--listen", "Where the API listens.", defaultValue: "http://localhost:8000", metavar: "URL");
+        var fault = parser.Value("--fault", "A fault to inject at startup: failing=DEVICE, slow=MS, errors or down; may be repeated.");
         var simulator = new SimulatorOptionSet(parser);
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var options = parser.Parse(arguments);
         var faults = new FaultPlan();
         foreach (var text in options.ValuesOf(fault))
             if (text.Split('=', 2) is var parts && !SimulatorServer.TrySet(faults, parts[0], parts.ElementAtOrDefault(1), context.Time.GetUtcNow()))

@@ -1,24 +1,24 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Simulation;
 
 namespace Barnabas.Cli.Verbs.Clients.Fms;
 
 /// <summary>The options of the simulated factory.</summary>
-internal sealed class SimulatorOptionSet(OptionParser parser)
+internal sealed class SimulatorOptionSet(ArgumentParser parser)
 {
     private const string SensorsVariable = "BARNABAS_SENSORS";
 
-    private readonly OptionSpec _devices = parser.Value("devices", "Integer: count", "The number of devices, numbered from 1.", "5");
-    private readonly OptionSpec _interval = parser.Value("interval-ms", "Integer: ms", "The interval between a device's readings.", "1000");
-    private readonly OptionSpec _sensors = parser.Value(
-        "sensors",
-        "String: directory",
-        $"CSV files to replay. Defaults to {SensorsVariable}, or synthetic readings if that is unset."
+    private readonly Argument _devices = parser.Value("--devices", "The number of devices, numbered from 1.", defaultValue: "5", metavar: "N");
+    private readonly Argument _interval = parser.Value("--interval-ms", "The interval between a device's readings.", defaultValue: "1000", metavar: "MS");
+    private readonly Argument _sensors = parser.Value(
+        "--sensors",
+        $"CSV files to replay. Defaults to {SensorsVariable}, or synthetic readings if that is unset.",
+        metavar: "DIR"
     );
-    private readonly OptionSpec _seed = parser.Value("seed", "Integer: seed", "The random seed for synthetic readings.", "1");
+    private readonly Argument _seed = parser.Value("--seed", "The random seed for synthetic readings.", defaultValue: "1", metavar: "N");
 
     /// <exception cref="OptionException">A value is not valid.</exception>
-    public SimulatorOptions Read(OptionSet options)
+    public SimulatorOptions Read(ArgumentSet options)
     {
         var folder = options.ValueOf(_sensors)
             ?? (Environment.GetEnvironmentVariable(SensorsVariable) is { Length: > 0 } variable && Directory.Exists(variable) ? variable : null);

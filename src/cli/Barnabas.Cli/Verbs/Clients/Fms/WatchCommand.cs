@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Watching;
 
@@ -10,14 +10,13 @@ internal sealed class WatchCommand : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser(
+        var parser = new ArgumentParser(
             "usage: barnabas fms watch [OPTION...]\nDisplays the analyser's output topic, as a table on a terminal or as lines otherwise."
         );
         var servers = FmsRun.BootstrapServer(parser);
-        var topic = parser.Value("topic", "String: topic", "The output topic of the analyser or the filter.", FmsTopics.SensorAlerts);
-        var fromBeginning = parser.Flag("from-beginning", "Also show existing records.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var topic = parser.Value("--topic", "The output topic of the analyser or the filter.", defaultValue: FmsTopics.SensorAlerts);
+        var fromBeginning = parser.Flag("--from-beginning", "Also show existing records.");
+        var options = parser.Parse(arguments);
         await new AlertWatch(
             FmsRun.Servers(options, servers),
             options.Required(topic),

@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 using Barnabas.Cli.Verbs.Clients.DeadLetters;
 using Barnabas.Client.Admin;
@@ -9,14 +10,12 @@ using Barnabas.Connect.Schemas;
 using Barnabas.Connect.Sql;
 using Barnabas.Connect.Sql.AdHoc;
 using Barnabas.Operations.Probing;
-using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Verbs.Clients.Query;
 
 /// <summary>barnabas query: runs a SELECT statement on topics.</summary>
 internal sealed class QueryVerb : Verb
 {
-    private const string RegistryKey = "schema.registry.url";
     private const string EraseLine = "\r\e[K";
     private const int BrokenPipe = 32;
 
@@ -30,8 +29,7 @@ internal sealed class QueryVerb : Verb
     };
 
     private readonly Argument _sql;
-    private readonly Argument _bootstrapServer;
-    private readonly Argument _commandConfig;
+    private readonly ConnectionOptions _connection;
     private readonly Argument _since;
     private readonly Argument _until;
     private readonly Argument _columns;
@@ -43,16 +41,11 @@ internal sealed class QueryVerb : Verb
     public QueryVerb()
     {
         _sql = _parser.Positional("SQL", "The statement, such as 'SELECT device, avg(temp) FROM readings GROUP BY device'.");
-        _bootstrapServer = _parser.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
-        _commandConfig = _parser.Value(
-            "--command-config",
-            "Properties of the consumer and the schema registry client, such as security settings.",
-            metavar: "FILE"
-        );
+        _connection = new ConnectionOptions(_parser);
         _since = _parser.Value("--since", $"Read only records with this or a later timestamp: {TimeRange.Notations}.", metavar: "TIME");
         _until = _parser.Value("--until", "Read only records with an earlier timestamp.", metavar: "TIME");
         _columns = _parser.Value("--columns", "Types to use instead of the inferred ones, such as 'device TEXT, temp REAL'.", metavar: "LIST");
-        _registry = _parser.Value("--schema-registry-url", "The registry for Avro, Protobuf and JSON Schema records.", metavar: "URL");
+        _registry = _connection.AddRegistry();
         _timeout = _parser.Value("--timeout", "The time limit of the statement, after the records are read.", defaultValue: "5m", metavar: "DURATION");
         _csv = _parser.Flag("--csv", "Print CSV instead of a table.");
         _json = _parser.Flag("--json", "Print one JSON object per row, each on its own line.");
@@ -62,10 +55,6 @@ internal sealed class QueryVerb : Verb
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var call = _parser.ParseOrHelp(arguments);
-        var properties = ToolClients.LoadProperties(call.ValueOf(_commandConfig));
-        properties["bootstrap.servers"] = call.Required(_bootstrapServer);
-        if (call.ValueOf(_registry) is { } url)
-            properties[RegistryKey] = url;
         var timeout = TimeRange.ParseDuration(call.Required(_timeout)) ?? throw _parser.Error($"argument {_timeout}: must be a duration such as 30s or 1h");
         var times = TimeRangeReader.Parse(context, call.ValueOf(_since), call.ValueOf(_until));
         var showsProgress = context.StallWarningDelay is not null && !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") is not "dumb";
@@ -74,8 +63,8 @@ internal sealed class QueryVerb : Verb
             Show($"Reading {topic}: {(int)(share * 100)}%")
         );
 
-        using var registry = properties.ContainsKey(RegistryKey) ? new RegistryReader(properties) : null;
-        var settings = LoginFile.Complete(properties.Where(property => !RegistryReader.IsSetting(property.Key)).ToDictionary());
+        using var registry = _connection.RegistryOf(call, _registry) is { } properties ? new RegistryReader(properties) : null;
+        var settings = _connection.ClientPropertiesOf(call);
         var environment = ToolEnvironment.Of(context);
         await using var admin = new AdminClient(AdminClientOptions.Parse(settings), environment);
         settings.TryAdd("fetch.max.bytes", $"{8 * 1024 * 1024}");

@@ -10,9 +10,10 @@ namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
 
 /// <summary>Decodes keys and values to JSON with their registered schemas, whatever the schema type. Blocks while it fetches a schema.</summary>
 /// <param name="properties">The formatter properties.</param>
+/// <param name="clientFile">The consumer's properties file, which may describe the registry.</param>
 /// <param name="commitsOffsets">Whether the consumer commits offsets, so that its group never receives a skipped record again.</param>
 /// <param name="stop">Cancels the requests to the registry.</param>
-internal sealed class SchemaFieldDecoder(ToolProperties properties, bool commitsOffsets, CancellationToken stop) : IDisposable
+internal sealed class SchemaFieldDecoder(ToolProperties properties, string? clientFile, bool commitsOffsets, CancellationToken stop) : IDisposable
 {
     private const int SubjectNotFound = 40401;
     private const int SchemaNotFound = 40403;
@@ -21,7 +22,7 @@ internal sealed class SchemaFieldDecoder(ToolProperties properties, bool commits
     private readonly bool _usesDeclaredNames = properties.Flag("preserve.json.field.name", false);
     private readonly string _idSeparator = properties.Text("schema.id.separator") ?? "\t";
     private readonly string _nullLiteral = properties.Text("null.literal") ?? "null";
-    private readonly RegistryCodec _codec = new(SchemaTool.CreateClient(properties));
+    private readonly RegistryCodec _codec = new(SchemaTool.CreateClient(properties, clientFile));
     private readonly HashSet<string> _knownSubjects = [];
 
     /// <summary>Returns the UTF-8 text of a record's key or value.</summary>

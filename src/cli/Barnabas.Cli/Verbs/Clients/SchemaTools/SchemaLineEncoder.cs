@@ -13,9 +13,9 @@ internal sealed class SchemaLineEncoder : IDisposable
     private readonly SchemaFieldEncoder _value;
 
     /// <exception cref="VerbException">A property is missing or invalid.</exception>
-    public SchemaLineEncoder(SchemaType type, string topic, ToolProperties properties)
+    public SchemaLineEncoder(SchemaType type, string topic, ToolProperties properties, string? clientFile)
     {
-        _codec = new(SchemaTool.CreateClient(properties));
+        _codec = new(SchemaTool.CreateClient(properties, clientFile));
         _key = properties.Flag("parse.key", false) ? new(_codec, type, topic, isKey: true, properties) : null;
         _value = new(_codec, type, topic, isKey: false, properties);
     }

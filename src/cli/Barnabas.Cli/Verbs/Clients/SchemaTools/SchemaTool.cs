@@ -1,4 +1,5 @@
 using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.SchemaRegistry;
 
 namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
@@ -26,11 +27,12 @@ internal sealed record SchemaTool(SchemaType Type, string Title, string ClassPre
 
     public string FormatterClass => ClassPrefix + "MessageFormatter";
 
+    /// <summary>Creates the registry client from the properties of the reader or formatter, and from the Kafka client's properties file.</summary>
     /// <exception cref="VerbException">A connection property is invalid.</exception>
-    public static SchemaRegistryClient CreateClient(ToolProperties properties)
+    public static SchemaRegistryClient CreateClient(ToolProperties properties, string? clientFile)
     {
-        var connection = properties.Where(RegistryProperties.IsKnown);
-        connection["schema.registry.url"] = properties.Text("schema.registry.url") ?? DefaultUrl;
+        var connection = ServiceSettings.Registry.Read(clientFile, properties.Where(RegistryProperties.IsKnown));
+        connection.TryAdd(RegistryProperties.UrlKey, properties.Text(RegistryProperties.UrlKey) ?? DefaultUrl);
         try
         {
             return new(RegistryProperties.Parse(connection));

@@ -84,7 +84,7 @@ internal sealed class VerifiableConsumerOptions
 
     public Dictionary<string, string> ConsumerProperties()
     {
-        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
+        var properties = ToolClients.LoadClientProperties(_parsed.ValueOf(_parsed.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
         if (_parsed.Required(_groupProtocol).Equals("consumer", StringComparison.OrdinalIgnoreCase))
         {
             properties["group.protocol"] = "consumer";

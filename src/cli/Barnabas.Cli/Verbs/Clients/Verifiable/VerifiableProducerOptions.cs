@@ -99,7 +99,7 @@ internal sealed class VerifiableProducerOptions
             ["acks"] = _parsed.Required(_acks),
             ["retries"] = "0",
         };
-        foreach (var (key, value) in ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig)))
+        foreach (var (key, value) in ToolClients.LoadClientProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig)))
             properties[key] = value;
         properties.Remove("key.serializer");
         properties.Remove("value.serializer");

@@ -87,7 +87,7 @@ internal sealed class VerifiableShareConsumerOptions
 
     public Dictionary<string, string> ConsumerProperties()
     {
-        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_commandConfig));
+        var properties = ToolClients.LoadClientProperties(_parsed.ValueOf(_commandConfig));
         properties["group.id"] = GroupId;
         properties["bootstrap.servers"] = _parsed.Required(_bootstrapServer);
         return properties;

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Diagnostics.DumpLog.Decoding;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.DumpLog;
@@ -9,24 +9,23 @@ internal sealed class DumpLogVerb : Verb
 {
     public override Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Shows the contents of log, index and snapshot files, to inspect segments that seem corrupt.");
-        var print = parser.Flag("print-data-log", "Print record contents. Implied by the decoder options.");
-        var verify = parser.Flag("verify-index-only", "Check the index files against the log without printing them.");
-        var sanity = parser.Flag("index-sanity-check", "Run only the sanity check that a broker uses at startup to decide whether to rebuild an index.");
-        var files = parser.Value("files", "String: file1, file2, ...", "REQUIRED: The files to show, separated by commas.");
-        var maxMessage = parser.Value("max-message-size", "Integer: size", "Size of the largest message.", "5242880");
-        var maxBytes = parser.Value("max-bytes", "Integer: size", "The maximum number of bytes to read from each log file.", "2147483647");
-        var deep = parser.Flag("deep-iteration", "Also show the records within batches. Implied by print-data-log.");
-        var value = parser.OptionalValue("value-decoder-class", "String", "Decoder of values.", NamedDecoder.DefaultClass);
-        var key = parser.OptionalValue("key-decoder-class", "String", "Decoder of keys.", NamedDecoder.DefaultClass);
-        var offsets = parser.Flag("offsets-decoder", "Decode __consumer_offsets records.");
-        var transactions = parser.Flag("transaction-log-decoder", "Decode __transaction_state records.");
-        var metadata = parser.Flag("cluster-metadata-decoder", "Decode cluster metadata records.");
-        var remote = parser.Flag("remote-log-metadata-decoder", "Decode remote log metadata records.");
-        var share = parser.Flag("share-group-state-decoder", "Decode __share_group_state records.");
-        var skip = parser.Flag("skip-record-metadata", "Print only record contents, without metadata or control records.");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return Task.FromResult(0);
+        var parser = new ArgumentParser("Shows the contents of log, index and snapshot files, to inspect segments that seem corrupt.");
+        var print = parser.Flag("--print-data-log", "Print record contents. Implied by the decoder options.");
+        var verify = parser.Flag("--verify-index-only", "Check the index files against the log without printing them.");
+        var sanity = parser.Flag("--index-sanity-check", "Run only the sanity check that a broker uses at startup to decide whether to rebuild an index.");
+        var files = parser.Value("--files", "REQUIRED: The files to show, separated by commas.", metavar: "FILE");
+        var maxMessage = parser.Value("--max-message-size", "Size of the largest message.", defaultValue: "5242880", metavar: "N");
+        var maxBytes = parser.Value("--max-bytes", "The maximum number of bytes to read from each log file.", defaultValue: "2147483647", metavar: "N");
+        var deep = parser.Flag("--deep-iteration", "Also show the records within batches. Implied by print-data-log.");
+        var value = parser.OptionalValue("--value-decoder-class", "Decoder of values.", defaultValue: NamedDecoder.DefaultClass, metavar: "VALUE");
+        var key = parser.OptionalValue("--key-decoder-class", "Decoder of keys.", defaultValue: NamedDecoder.DefaultClass, metavar: "VALUE");
+        var offsets = parser.Flag("--offsets-decoder", "Decode __consumer_offsets records.");
+        var transactions = parser.Flag("--transaction-log-decoder", "Decode __transaction_state records.");
+        var metadata = parser.Flag("--cluster-metadata-decoder", "Decode cluster metadata records.");
+        var remote = parser.Flag("--remote-log-metadata-decoder", "Decode remote log metadata records.");
+        var share = parser.Flag("--share-group-state-decoder", "Decode __share_group_state records.");
+        var skip = parser.Flag("--skip-record-metadata", "Print only record contents, without metadata or control records.");
+        var options = parser.ParseOrHelp(arguments);
         options.Require(files);
         IRecordDecoder decoder =
             options.Has(offsets) ? new OffsetsDecoder()

@@ -3,16 +3,18 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Barnabas.Cli.Framework;
 using Barnabas.Operations.Diagnostics;
+using Barnabas.Transport.Tls;
 using Barnabas.WebConsole.Connecting;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Explain;
 
 /// <summary>Reads a connector from Kafka Connect's REST API. Every failure is a <see cref="VerbException"/>, which does not contain the password.</summary>
 /// <param name="url">The worker's address. Its user info is sent with HTTP Basic authentication.</param>
+/// <param name="tls">The stores for HTTPS, or null for the system's trust store.</param>
 /// <param name="timeout">The timeout of each request.</param>
-internal sealed class ConnectorReader(Uri url, TimeSpan timeout) : IDisposable
+internal sealed class ConnectorReader(Uri url, TlsContext? tls, TimeSpan timeout) : IDisposable
 {
-    private readonly HttpClient _http = WorkerHttpClient.Create(url, null, timeout, timeout);
+    private readonly HttpClient _http = WorkerHttpClient.Create(url, tls, timeout, timeout);
 
     /// <summary>Returns the ID of the worker's Kafka cluster.</summary>
     public async Task<string> ReadClusterIdAsync(CancellationToken stop) =>

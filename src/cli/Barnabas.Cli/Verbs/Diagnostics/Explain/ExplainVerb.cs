@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Cli.Verbs.Admin.Maintenance;
 using Barnabas.Client.Admin;
 using Barnabas.Operations.Diagnostics;
@@ -32,12 +33,7 @@ internal sealed class ExplainVerb : MaintenanceVerb
             type: ArgumentType.Integer,
             metavar: "S"
         );
-        _connect = Parser.Value(
-            "--connect",
-            "Kafka Connect's REST API, for a connector. It may contain a user and a password.",
-            defaultValue: "http://localhost:8083",
-            metavar: "URL"
-        );
+        _connect = Connection.AddConnect();
     }
 
     protected override async Task<int> RunAsync(VerbContext context, ArgumentSet call, AdminClient admin, SnapshotReader snapshots)
@@ -66,9 +62,8 @@ internal sealed class ExplainVerb : MaintenanceVerb
 
         async Task<DiagnosisSnapshot> ReadConnectorAsync()
         {
-            if (!Uri.TryCreate(call.Required(_connect).TrimEnd('/') + "/", UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
-                throw Parser.Error($"argument {_connect}: must be a URL such as http://localhost:8083. Percent-encode special characters in a password");
-            using var worker = new ConnectorReader(url, RequestTimeout);
+            var (url, tls) = Connection.ConnectOf(call, _connect, context.Time) ?? (new Uri(ConnectionOptions.DefaultConnectUrl), null);
+            using var worker = new ConnectorReader(url, tls, RequestTimeout);
             var clusterId = await worker.ReadClusterIdAsync(context.Stop);
             var isOther = clusterId != (await admin.DescribeClusterAsync(timeout: RequestTimeout, cancellationToken: context.Stop)).ClusterId;
             return await reader.ReadConnectorAsync(name, ReadStateAsync, window, context.Stop);

@@ -1,38 +1,38 @@
 using System.Text.RegularExpressions;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
 
 /// <summary>The options of kafka-consumer-perf-test.</summary>
 internal sealed class ConsumerPerformanceOptions : ConsumerPerformanceOptionsBase
 {
-    private readonly OptionSpec _bootstrapServer;
-    private readonly OptionSpec _topic;
-    private readonly OptionSpec _include;
-    private readonly OptionSpec _group;
-    private readonly OptionSpec _fetchSize;
-    private readonly OptionSpec _commandProperty;
-    private readonly OptionSpec _fromLatest;
+    private readonly Argument _bootstrapServer;
+    private readonly Argument _topic;
+    private readonly Argument _include;
+    private readonly Argument _group;
+    private readonly Argument _fetchSize;
+    private readonly Argument _commandProperty;
+    private readonly Argument _fromLatest;
 
     public ConsumerPerformanceOptions()
         : base("Measures how fast records are read.")
     {
         var parser = Parser;
-        _bootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to.");
-        _topic = parser.Value("topic", "String: topic", "The topic to read.");
-        _include = parser.Value("include", "String: Java regex (String)", "A regular expression of the topics to read.");
-        _group = parser.Value("group", "String: gid", "The consumer group.", $"perf-consumer-{Random.Shared.Next(100_000)}");
-        _fetchSize = parser.Value("fetch-size", "Integer: size", "The maximum bytes to fetch per partition in one request.", "1048576");
-        _commandProperty = parser.Value("command-property", "String: prop1=val1", "A consumer property, as key=value.");
-        _fromLatest = parser.Flag("from-latest", "Start at the latest offset if the group has no committed offset.");
+        _bootstrapServer = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
+        _topic = parser.Value("--topic", "The topic to read.");
+        _include = parser.Value("--include", "A regular expression of the topics to read.", metavar: "REGEX");
+        _group = parser.Value("--group", "The consumer group.", defaultValue: $"perf-consumer-{Random.Shared.Next(100_000)}");
+        _fetchSize = parser.Value("--fetch-size", "The maximum bytes to fetch per partition in one request.", defaultValue: "1048576", metavar: "N");
+        _commandProperty = parser.Value("--command-property", "A consumer property, as key=value.", metavar: "KEY=VALUE");
+        _fromLatest = parser.Flag("--from-latest", "Start at the latest offset if the group has no committed offset.");
     }
 
-    public string? Topic(OptionSet options) => options.ValueOf(_topic);
+    public string? Topic(ArgumentSet options) => options.ValueOf(_topic);
 
-    public Regex Pattern(OptionSet options) => options.TopicPatternOf(_include);
+    public Regex Pattern(ArgumentSet options) => options.TopicPatternOf(_include);
 
     /// <summary>Rejects missing or conflicting options, and warns about deprecated ones.</summary>
-    public void Check(OptionSet options, TextWriter output)
+    public void Check(ArgumentSet options, TextWriter output)
     {
         options.Require(_bootstrapServer);
         RequireRecordCount(options);
@@ -40,7 +40,7 @@ internal sealed class ConsumerPerformanceOptions : ConsumerPerformanceOptionsBas
         CheckCommon(options, output);
     }
 
-    public Dictionary<string, string> ConsumerProperties(OptionSet options)
+    public Dictionary<string, string> ConsumerProperties(ArgumentSet options)
     {
         var properties = CommonProperties(options, _commandProperty, _bootstrapServer, _group);
         properties["max.partition.fetch.bytes"] = options.Required(_fetchSize);

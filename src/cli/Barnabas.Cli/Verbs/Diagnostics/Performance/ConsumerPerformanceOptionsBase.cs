@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Configuration.Dates;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
@@ -7,48 +7,43 @@ namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
 /// <summary>The options shared by kafka-consumer-perf-test and kafka-share-consumer-perf-test.</summary>
 internal abstract class ConsumerPerformanceOptionsBase
 {
-    private readonly OptionSpec _socketBuffer;
-    private readonly OptionSpec _consumerConfig;
-    private readonly OptionSpec _commandConfig;
-    private readonly OptionSpec _printMetrics;
-    private readonly OptionSpec _detailed;
-    private readonly OptionSpec _timeout;
-    private readonly OptionSpec _messages;
-    private readonly OptionSpec _records;
-    private readonly OptionSpec _interval;
-    private readonly OptionSpec _dateFormat;
-    private readonly OptionSpec _hideHeader;
+    private readonly Argument _socketBuffer;
+    private readonly Argument _consumerConfig;
+    private readonly Argument _commandConfig;
+    private readonly Argument _printMetrics;
+    private readonly Argument _detailed;
+    private readonly Argument _timeout;
+    private readonly Argument _messages;
+    private readonly Argument _records;
+    private readonly Argument _interval;
+    private readonly Argument _dateFormat;
+    private readonly Argument _hideHeader;
 
     protected ConsumerPerformanceOptionsBase(string summary)
     {
-        Parser = new OptionParser(summary);
-        _socketBuffer = Parser.Value("socket-buffer-size", "Integer: size", "Size of the socket's buffer.", "2097152");
-        _consumerConfig = Parser.Value("consumer.config", "String: config file", "(DEPRECATED) The former name of --command-config.");
-        _commandConfig = Parser.Value("command-config", "String: config file", "A consumer properties file.");
-        _printMetrics = Parser.Flag("print-metrics", "Print metrics at the end.");
-        _detailed = Parser.Flag("show-detailed-stats", "Print a line for each reporting interval.");
-        _timeout = Parser.OptionalValue("timeout", "Long: milliseconds", "Exit if no record arrives within this time.", "10000");
-        _messages = Parser.Value("messages", "Long: count", "(DEPRECATED) The former name of --num-records.");
-        _records = Parser.Value("num-records", "Long: count", "REQUIRED: How many records to read.");
-        _interval = Parser.Value("reporting-interval", "Long: interval_ms", "Milliseconds between progress reports.", "5000");
-        _dateFormat = Parser.Value(
-            "date-format",
-            "String: date format",
-            "The timestamp format, as a java.text.SimpleDateFormat pattern.",
-            "yyyy-MM-dd HH:mm:ss:SSS"
-        );
-        _hideHeader = Parser.Flag("hide-header", "Print no header.");
+        Parser = new ArgumentParser(summary);
+        _socketBuffer = Parser.Value("--socket-buffer-size", "Size of the socket's buffer.", defaultValue: "2097152", metavar: "N");
+        _consumerConfig = Parser.Value("--consumer.config", "(DEPRECATED) The former name of --command-config.", metavar: "FILE");
+        _commandConfig = Parser.Value("--command-config", "A consumer properties file.", metavar: "FILE");
+        _printMetrics = Parser.Flag("--print-metrics", "Print metrics at the end.");
+        _detailed = Parser.Flag("--show-detailed-stats", "Print a line for each reporting interval.");
+        _timeout = Parser.OptionalValue("--timeout", "Exit if no record arrives within this time.", defaultValue: "10000", metavar: "MS");
+        _messages = Parser.Value("--messages", "(DEPRECATED) The former name of --num-records.", metavar: "N");
+        _records = Parser.Value("--num-records", "REQUIRED: How many records to read.", metavar: "N");
+        _interval = Parser.Value("--reporting-interval", "Milliseconds between progress reports.", defaultValue: "5000", metavar: "MS");
+        _dateFormat = Parser.Value("--date-format", "The timestamp format, as a java.text.SimpleDateFormat pattern.", defaultValue: "yyyy-MM-dd HH:mm:ss:SSS");
+        _hideHeader = Parser.Flag("--hide-header", "Print no header.");
     }
 
-    public OptionParser Parser { get; }
+    public ArgumentParser Parser { get; }
 
-    public bool PrintsMetrics(OptionSet options) => options.Has(_printMetrics);
+    public bool PrintsMetrics(ArgumentSet options) => options.Has(_printMetrics);
 
-    public bool IsDetailed(OptionSet options) => options.Has(_detailed);
+    public bool IsDetailed(ArgumentSet options) => options.Has(_detailed);
 
-    public bool HidesHeader(OptionSet options) => options.Has(_hideHeader);
+    public bool HidesHeader(ArgumentSet options) => options.Has(_hideHeader);
 
-    public JavaDateFormat DateFormat(OptionSet options, TimeProvider time)
+    public JavaDateFormat DateFormat(ArgumentSet options, TimeProvider time)
     {
         try
         {
@@ -60,21 +55,21 @@ internal abstract class ConsumerPerformanceOptionsBase
         }
     }
 
-    public long Records(OptionSet options) => options.LongOf(options.Has(_records) ? _records : _messages);
+    public long Records(ArgumentSet options) => options.LongOf(options.Has(_records) ? _records : _messages);
 
-    public TimeSpan Timeout(OptionSet options) => options.MillisecondsOf(_timeout);
+    public TimeSpan Timeout(ArgumentSet options) => options.MillisecondsOf(_timeout);
 
-    public TimeSpan Interval(OptionSet options) =>
+    public TimeSpan Interval(ArgumentSet options) =>
         options.LongOf(_interval) is > 0 and var ms ? TimeSpan.FromMilliseconds(ms) : throw new VerbException("Reporting interval must be greater than 0.");
 
-    public string TimeoutWarning(OptionSet options) =>
+    public string TimeoutWarning(ArgumentSet options) =>
         $"WARNING: Exiting before consuming the expected number of records: timeout ({Timeout(options).TotalMilliseconds:0} ms) exceeded. "
         + "You can use the --timeout option to increase the timeout.";
 
-    protected void RequireRecordCount(OptionSet options) => options.RequireOne(_messages, _records);
+    protected void RequireRecordCount(ArgumentSet options) => options.RequireOne(_messages, _records);
 
     /// <summary>Rejects conflicting options and invalid numbers, and warns about deprecated options.</summary>
-    protected void CheckCommon(OptionSet options, TextWriter output)
+    protected void CheckCommon(ArgumentSet options, TextWriter output)
     {
         options.Forbid(_consumerConfig, _commandConfig);
         if (options.Has(_messages))
@@ -84,9 +79,9 @@ internal abstract class ConsumerPerformanceOptionsBase
         _ = (Records(options), Timeout(options), Interval(options));
     }
 
-    protected Dictionary<string, string> CommonProperties(OptionSet options, OptionSpec commandProperty, OptionSpec bootstrapServer, OptionSpec group)
+    protected Dictionary<string, string> CommonProperties(ArgumentSet options, Argument commandProperty, Argument bootstrapServer, Argument group)
     {
-        var properties = ToolClients.LoadProperties(options.ValueOf(options.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
+        var properties = ToolClients.LoadClientProperties(options.ValueOf(options.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
         ToolClients.AddKeyValues(properties, options.ValuesOf(commandProperty));
         properties["bootstrap.servers"] = options.Required(bootstrapServer);
         properties["group.id"] = options.Required(group);

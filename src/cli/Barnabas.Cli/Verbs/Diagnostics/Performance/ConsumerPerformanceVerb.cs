@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Server;
@@ -17,8 +17,7 @@ internal sealed class ConsumerPerformanceVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options, context.Out);
         var consumerOptions = ConsumerOptions.Parse(LoginFile.Complete(_all.ConsumerProperties(options)));
         var dates = _all.DateFormat(options, context.Time);
@@ -52,7 +51,7 @@ internal sealed class ConsumerPerformanceVerb : Verb
         return 0;
     }
 
-    private async Task ReadAsync(VerbContext context, BatchConsumer consumer, OptionSet options, ConsumerProgress progress, JoinTimes joins)
+    private async Task ReadAsync(VerbContext context, BatchConsumer consumer, ArgumentSet options, ConsumerProgress progress, JoinTimes joins)
     {
         var targetCount = _all.Records(options);
         var timeout = _all.Timeout(options);

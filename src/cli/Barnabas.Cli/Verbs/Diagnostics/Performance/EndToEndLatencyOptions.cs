@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
 
@@ -11,39 +11,39 @@ internal sealed class EndToEndLatencyOptions
     public EndToEndLatencyOptions()
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: bootstrap-server", "REQUIRED: The servers to connect to, as HOST1:PORT1,HOST2:PORT2.");
-        Topic = parser.Value("topic", "String: topic-name", "REQUIRED: The topic of the test.");
-        Records = parser.Value("num-records", "Integer: count", "REQUIRED: How many records to send.");
-        Acks = parser.Value("producer-acks", "String: producer-acks", "REQUIRED: The producer's acks setting: 1 or all.");
-        RecordSize = parser.Value("record-size", "Integer: bytes", "REQUIRED: The size of a record's value.");
-        CommandConfig = parser.OptionalValue("command-config", "String: config-file", "A client properties file.");
-        KeySize = parser.OptionalValue("record-key-size", "Integer: bytes", "The size of a record's key; 0 for none.", "0");
-        HeaderSize = parser.OptionalValue("record-header-size", "Integer: bytes", "The size of a header's value; -1 for none.", "0");
-        HeaderKeySize = parser.OptionalValue("record-header-key-size", "Integer: bytes", "The size of a header's key.", "0");
-        Headers = parser.OptionalValue("num-headers", "Integer: count", "How many headers a record has.", "0");
+        BootstrapServer = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to, as HOST1:PORT1,HOST2:PORT2.", metavar: "HOST:PORT");
+        Topic = parser.Value("--topic", "REQUIRED: The topic of the test.", metavar: "NAME");
+        Records = parser.Value("--num-records", "REQUIRED: How many records to send.", metavar: "N");
+        Acks = parser.Value("--producer-acks", "REQUIRED: The producer's acks setting: 1 or all.");
+        RecordSize = parser.Value("--record-size", "REQUIRED: The size of a record's value.", metavar: "BYTES");
+        CommandConfig = parser.OptionalValue("--command-config", "A client properties file.", metavar: "FILE");
+        KeySize = parser.OptionalValue("--record-key-size", "The size of a record's key; 0 for none.", defaultValue: "0", metavar: "BYTES");
+        HeaderSize = parser.OptionalValue("--record-header-size", "The size of a header's value; -1 for none.", defaultValue: "0", metavar: "BYTES");
+        HeaderKeySize = parser.OptionalValue("--record-header-key-size", "The size of a header's key.", defaultValue: "0", metavar: "BYTES");
+        Headers = parser.OptionalValue("--num-headers", "How many headers a record has.", defaultValue: "0", metavar: "N");
     }
 
-    public OptionParser Parser { get; } = new("Measures how long records take from the producer to the consumer.");
+    public ArgumentParser Parser { get; } = new("Measures how long records take from the producer to the consumer.");
 
-    public OptionSpec BootstrapServer { get; }
+    public Argument BootstrapServer { get; }
 
-    public OptionSpec Topic { get; }
+    public Argument Topic { get; }
 
-    public OptionSpec Records { get; }
+    public Argument Records { get; }
 
-    public OptionSpec Acks { get; }
+    public Argument Acks { get; }
 
-    public OptionSpec RecordSize { get; }
+    public Argument RecordSize { get; }
 
-    public OptionSpec CommandConfig { get; }
+    public Argument CommandConfig { get; }
 
-    public OptionSpec KeySize { get; }
+    public Argument KeySize { get; }
 
-    public OptionSpec HeaderSize { get; }
+    public Argument HeaderSize { get; }
 
-    public OptionSpec HeaderKeySize { get; }
+    public Argument HeaderKeySize { get; }
 
-    public OptionSpec Headers { get; }
+    public Argument Headers { get; }
 
     /// <summary>Converts legacy positional arguments to named options.</summary>
     /// <exception cref="VerbException">The number of positional arguments is wrong.</exception>
@@ -67,15 +67,13 @@ internal sealed class EndToEndLatencyOptions
     }
 
     /// <summary>Rejects missing options and invalid values.</summary>
-    public void Check(OptionSet options)
+    public void Check(ArgumentSet options)
     {
         options.Require(BootstrapServer, Topic, Records, Acks, RecordSize);
         if (options.Required(Acks) is not ("1" or "all"))
             throw new OptionException("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use '1' or 'all'.");
-        foreach (
-            var (option, minimum) in ((OptionSpec, int)[])[(Records, 1), (RecordSize, 0), (KeySize, 0), (HeaderKeySize, 0), (HeaderSize, -1), (Headers, 0)]
-        )
+        foreach (var (option, minimum) in ((Argument, int)[])[(Records, 1), (RecordSize, 0), (KeySize, 0), (HeaderKeySize, 0), (HeaderSize, -1), (Headers, 0)])
             if (options.IntOf(option) < minimum)
-                throw new OptionException($"Invalid value for --{option.Names[0]}: it must be at least {minimum}.");
+                throw new OptionException($"Invalid value for {option.Names[0]}: it must be at least {minimum}.");
     }
 }

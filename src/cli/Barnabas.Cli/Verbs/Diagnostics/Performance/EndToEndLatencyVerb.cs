@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
@@ -26,8 +26,7 @@ internal sealed class EndToEndLatencyVerb : Verb
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         arguments = EndToEndLatencyOptions.NamePositions(arguments, context.Out);
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options);
         var environment = ToolEnvironment.Of(context);
         var topic = options.Required(_all.Topic);
@@ -73,7 +72,7 @@ internal sealed class EndToEndLatencyVerb : Verb
         output.WriteLine($"Percentiles: 50th = {Percentile(0.5)}, 99th = {Percentile(0.99)}, 99.9th = {Percentile(0.999)}");
     }
 
-    private async Task CreateTopicAsync(VerbContext context, OptionSet options, string topic)
+    private async Task CreateTopicAsync(VerbContext context, ArgumentSet options, string topic)
     {
         await using var admin = ToolClients.Admin(context, options, _all.BootstrapServer, _all.CommandConfig);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellationToken: context.Stop);
@@ -132,7 +131,7 @@ internal sealed class EndToEndLatencyVerb : Verb
         throw new VerbException(problem);
     }
 
-    private ByteRecord NewRecord(OptionSet options, string topic)
+    private ByteRecord NewRecord(ArgumentSet options, string topic)
     {
         var headers = new List<RecordHeader>();
         for (var at = 0; at < options.IntOf(_all.Headers); at++)
@@ -152,7 +151,7 @@ internal sealed class EndToEndLatencyVerb : Verb
         return letters;
     }
 
-    private Dictionary<string, string> ConsumerProperties(VerbContext context, OptionSet options)
+    private Dictionary<string, string> ConsumerProperties(VerbContext context, ArgumentSet options)
     {
         var properties = ClientProperties(options);
         properties["group.id"] = $"test-group-{context.Time.GetUtcNow().ToUnixTimeMilliseconds()}";
@@ -163,7 +162,7 @@ internal sealed class EndToEndLatencyVerb : Verb
         return properties;
     }
 
-    private Dictionary<string, string> ProducerProperties(OptionSet options)
+    private Dictionary<string, string> ProducerProperties(ArgumentSet options)
     {
         var properties = ClientProperties(options);
         properties["linger.ms"] = "0";
@@ -172,9 +171,9 @@ internal sealed class EndToEndLatencyVerb : Verb
         return properties;
     }
 
-    private Dictionary<string, string> ClientProperties(OptionSet options)
+    private Dictionary<string, string> ClientProperties(ArgumentSet options)
     {
-        var properties = ToolClients.LoadProperties(options.ValueOf(_all.CommandConfig));
+        var properties = ToolClients.LoadClientProperties(options.ValueOf(_all.CommandConfig));
         properties["bootstrap.servers"] = options.Required(_all.BootstrapServer);
         return properties;
     }

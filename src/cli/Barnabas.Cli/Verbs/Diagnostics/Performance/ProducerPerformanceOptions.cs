@@ -155,7 +155,7 @@ internal sealed class ProducerPerformanceOptions
 
     public Dictionary<string, string> ProducerProperties(Random random)
     {
-        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig));
+        var properties = ToolClients.LoadClientProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig));
         foreach (var word in _parsed.ValuesOf(_parsed.Has(_producerProps) ? _producerProps : _commandProperty))
         {
             var pieces = word.Split('=');

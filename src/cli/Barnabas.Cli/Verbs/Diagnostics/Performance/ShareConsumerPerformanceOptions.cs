@@ -1,39 +1,39 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
 
 /// <summary>The options of kafka-share-consumer-perf-test.</summary>
 internal sealed class ShareConsumerPerformanceOptions : ConsumerPerformanceOptionsBase
 {
-    private readonly OptionSpec _bootstrapServer;
-    private readonly OptionSpec _topic;
-    private readonly OptionSpec _group;
-    private readonly OptionSpec _fetchSize;
-    private readonly OptionSpec _commandProperty;
-    private readonly OptionSpec _consumerStats;
-    private readonly OptionSpec _threads;
+    private readonly Argument _bootstrapServer;
+    private readonly Argument _topic;
+    private readonly Argument _group;
+    private readonly Argument _fetchSize;
+    private readonly Argument _commandProperty;
+    private readonly Argument _consumerStats;
+    private readonly Argument _threads;
 
     public ShareConsumerPerformanceOptions()
         : base("This tool is used to verify the share consumer performance.")
     {
         var parser = Parser;
-        _bootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED. The servers to connect to.");
-        _topic = parser.Value("topic", "String: topic", "REQUIRED: The topic to read.");
-        _group = parser.Value("group", "String: gid", "The share group.", "perf-share-consumer");
-        _fetchSize = parser.Value("fetch-size", "Integer: size", "The maximum bytes to fetch in one request.", "1048576");
-        _commandProperty = parser.Value("command-property", "String: prop1=val1", "A consumer property, as key=value. Overrides the properties file.");
-        _consumerStats = parser.Flag("show-consumer-stats", "Print a line for each consumer at the end.");
-        _threads = parser.Value("threads", "Integer: count", "How many consumers share the load.", "1");
+        _bootstrapServer = parser.Value("--bootstrap-server", "REQUIRED. The servers to connect to.", metavar: "HOST:PORT");
+        _topic = parser.Value("--topic", "REQUIRED: The topic to read.");
+        _group = parser.Value("--group", "The share group.", defaultValue: "perf-share-consumer");
+        _fetchSize = parser.Value("--fetch-size", "The maximum bytes to fetch in one request.", defaultValue: "1048576", metavar: "N");
+        _commandProperty = parser.Value("--command-property", "A consumer property, as key=value. Overrides the properties file.", metavar: "KEY=VALUE");
+        _consumerStats = parser.Flag("--show-consumer-stats", "Print a line for each consumer at the end.");
+        _threads = parser.Value("--threads", "How many consumers share the load.", defaultValue: "1", metavar: "N");
     }
 
-    public bool PrintsConsumers(OptionSet options) => options.Has(_consumerStats);
+    public bool PrintsConsumers(ArgumentSet options) => options.Has(_consumerStats);
 
-    public string Topic(OptionSet options) => options.Required(_topic);
+    public string Topic(ArgumentSet options) => options.Required(_topic);
 
-    public int Threads(OptionSet options) => options.IntOf(_threads);
+    public int Threads(ArgumentSet options) => options.IntOf(_threads);
 
     /// <summary>Rejects missing or conflicting options, and warns about deprecated ones.</summary>
-    public void Check(OptionSet options, TextWriter output)
+    public void Check(ArgumentSet options, TextWriter output)
     {
         options.Require(_topic, _bootstrapServer);
         RequireRecordCount(options);
@@ -42,7 +42,7 @@ internal sealed class ShareConsumerPerformanceOptions : ConsumerPerformanceOptio
     }
 
     /// <summary>Builds each consumer's properties. With multiple consumers, client ids get a numeric suffix.</summary>
-    public IReadOnlyList<Dictionary<string, string>> ConsumerProperties(OptionSet options)
+    public IReadOnlyList<Dictionary<string, string>> ConsumerProperties(ArgumentSet options)
     {
         var properties = CommonProperties(options, _commandProperty, _bootstrapServer, _group);
         properties["fetch.max.bytes"] = options.Required(_fetchSize);

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
@@ -20,8 +20,7 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         _all.Check(options, context.Out);
         var configurations = _all.ConsumerProperties(options).Select(properties => ToolOptions.ShareConsumerOptionsOf(LoginFile.Complete(properties))).ToList();
         var progress = new ShareConsumerProgress(context.Out, _all.DateFormat(options, context.Time), context.Time);
@@ -51,7 +50,7 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
         VerbContext context,
         List<SizeConsumer> consumers,
         List<ConsumerOptions> configurations,
-        OptionSet options,
+        ArgumentSet options,
         ShareConsumerProgress progress
     )
     {
@@ -84,7 +83,7 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
         VerbContext context,
         SizeConsumer consumer,
         int number,
-        OptionSet options,
+        ArgumentSet options,
         ShareConsumerProgress progress,
         StatusLine status
     )

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Metadata;
@@ -15,25 +15,23 @@ internal sealed class ReplicaVerificationVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Validate that all replicas for a set of topics have the same data.");
-        var servers = parser.Value("broker-list", "String: hostname:port,...,hostname:port", "REQUIRED: The servers to connect to.");
-        var fetchSize = parser.Value("fetch-size", "Integer: bytes", "The maximum bytes to fetch per partition in one request.", "1048576");
-        var maxWait = parser.Value("max-wait-ms", "Integer: ms", "Milliseconds that a request waits for records.", "1000");
-        var include = parser.Value("topics-include", "String: Java regex (String)", "The topics.", ".*");
-        var time = parser.Value("time", "Long: timestamp/-1(latest)/-2(earliest)", "The timestamp to start from.", "-1");
-        var interval = parser.Value("report-interval-ms", "Long: ms", "Milliseconds between two reports.", "30000");
-        if (parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var parser = new ArgumentParser("Validate that all replicas for a set of topics have the same data.");
+        var servers = parser.Value("--broker-list/--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Properties of the clients. Not available in Apache Kafka.", metavar: "FILE");
+        var fetchSize = parser.Value("--fetch-size", "The maximum bytes to fetch per partition in one request.", defaultValue: "1048576", metavar: "BYTES");
+        var maxWait = parser.Value("--max-wait-ms", "Milliseconds that a request waits for records.", defaultValue: "1000", metavar: "MS");
+        var include = parser.Value("--topics-include", "The topics.", defaultValue: ".*", metavar: "REGEX");
+        var time = parser.Value("--time", "The timestamp to start from.", defaultValue: "-1");
+        var interval = parser.Value("--report-interval-ms", "Milliseconds between two reports.", defaultValue: "30000", metavar: "MS");
+        var options = parser.ParseOrHelp(arguments);
         options.Require(servers);
         var filter = new TopicFilter(options.Required(include));
         var reportInterval = options.MillisecondsOf(interval);
         if (options.IntOf(fetchSize) < 1 || options.IntOf(maxWait) < 0 || reportInterval <= TimeSpan.Zero)
             throw new VerbException("--fetch-size and --report-interval-ms must be positive, --max-wait-ms must not be negative");
-        await using var admin = ToolClients.Admin(context, options.Required(servers), null);
+        await using var admin = ToolClients.Admin(context, options, servers, config);
         var checks = await BeginAsync(context, admin, filter, options.LongOf(time));
-        var clientOptions = AdminClientOptions.Parse(
-            new Dictionary<string, string> { ["bootstrap.servers"] = options.Required(servers), ["client.id"] = "ReplicaVerificationTool" }
-        );
+        var clientOptions = ToolClients.AdminOptions(options.Required(servers), options.ValueOf(config)) with { ClientId = "ReplicaVerificationTool" };
         await using var cluster = new ClusterClient(
             clientOptions,
             new ClusterMetadataOptions { AllowAutoTopicCreation = false },

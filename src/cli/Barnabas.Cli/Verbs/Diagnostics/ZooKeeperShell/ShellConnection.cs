@@ -32,7 +32,7 @@ internal sealed class ShellConnection : IAsyncDisposable
     {
         _context = context;
         _servers = BootstrapAddresses.Parse("the connection string", [.. servers.Split(',', StringSplitOptions.TrimEntries).Select(WithPort)]);
-        _properties = LoginFile.Complete(ToolClients.LoadProperties(configFile));
+        _properties = LoginFile.Complete(ToolClients.LoadClientProperties(configFile));
         _properties.Remove("bootstrap.servers");
         _properties.Remove("bootstrap.controllers");
     }

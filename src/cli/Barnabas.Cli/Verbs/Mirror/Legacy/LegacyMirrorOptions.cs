@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Mirror.Legacy;
 using Barnabas.Server;
 
@@ -8,54 +8,54 @@ namespace Barnabas.Cli.Verbs.Mirror.Legacy;
 /// <summary>The options of kafka-mirror-maker in Apache Kafka 2.x and 3.x.</summary>
 internal sealed class LegacyMirrorOptions
 {
-    private readonly OptionSpec[] _javaOptions;
+    private readonly Argument[] _javaOptions;
 
     public LegacyMirrorOptions()
     {
-        ConsumerConfig = Parser.Value("consumer.config", "String: config file", "REQUIRED: The consumer properties for the source cluster.");
-        ProducerConfig = Parser.Value("producer.config", "String: config file", "REQUIRED: The producer properties for the target cluster.");
-        Include = Parser.Value("include", "String: Java regex (String)", "The topics to mirror: a regular expression, in which a comma means |.");
-        Whitelist = Parser.Value("whitelist", "String: Java regex (String)", "The former name of --include. Ignored if --include is specified.");
-        Streams = Parser.Value("num.streams", "Integer: Number of threads", "The number of consumers.", "1");
-        CommitInterval = Parser.Value("offset.commit.interval.ms", "Integer: milliseconds", "The interval between offset commits.", "60000");
+        ConsumerConfig = Parser.Value("--consumer.config", "REQUIRED: The consumer properties for the source cluster.", metavar: "FILE");
+        ProducerConfig = Parser.Value("--producer.config", "REQUIRED: The producer properties for the target cluster.", metavar: "FILE");
+        Include = Parser.Value("--include", "The topics to mirror: a regular expression, in which a comma means |.", metavar: "REGEX");
+        Whitelist = Parser.Value("--whitelist", "The former name of --include. Ignored if --include is specified.", metavar: "REGEX");
+        Streams = Parser.Value("--num.streams", "The number of consumers.", defaultValue: "1", metavar: "N");
+        CommitInterval = Parser.Value("--offset.commit.interval.ms", "The interval between offset commits.", defaultValue: "60000", metavar: "MS");
         AbortOnFailure = Parser.Value(
-            "abort.on.send.failure",
-            "String: true or false",
+            "--abort.on.send.failure",
             "Whether to exit if a record cannot be sent, instead of skipping it.",
-            "true"
+            defaultValue: "true",
+            metavar: "VALUE"
         );
-        _ = Parser.Flag("new.consumer", "Has no effect. Accepted for old scripts.");
+        _ = Parser.Flag("--new.consumer", "Has no effect. Accepted for old scripts.");
         _javaOptions =
         [
             .. ((string[])["message.handler", "message.handler.args", "consumer.rebalance.listener", "rebalance.listener.args"]).Select(name =>
-                Parser.Value(name, "String", "Not supported: Barnabas cannot load Java classes.")
+                Parser.Value($"--{name}", "Not supported: Barnabas cannot load Java classes.", metavar: "VALUE")
             ),
         ];
     }
 
-    public OptionParser Parser { get; } = new("This tool helps to continuously copy data between two Kafka clusters.");
+    public ArgumentParser Parser { get; } = new("This tool helps to continuously copy data between two Kafka clusters.");
 
-    public OptionSpec ConsumerConfig { get; }
+    public Argument ConsumerConfig { get; }
 
-    public OptionSpec ProducerConfig { get; }
+    public Argument ProducerConfig { get; }
 
-    public OptionSpec Include { get; }
+    public Argument Include { get; }
 
-    public OptionSpec Whitelist { get; }
+    public Argument Whitelist { get; }
 
-    public OptionSpec Streams { get; }
+    public Argument Streams { get; }
 
-    public OptionSpec CommitInterval { get; }
+    public Argument CommitInterval { get; }
 
-    public OptionSpec AbortOnFailure { get; }
+    public Argument AbortOnFailure { get; }
 
     /// <exception cref="VerbException">An option is missing, invalid or not supported.</exception>
-    public LegacyMirrorSettings Read(OptionSet options)
+    public LegacyMirrorSettings Read(ArgumentSet options)
     {
         if (_javaOptions.FirstOrDefault(options.Has) is { } java)
         {
             throw new VerbException(
-                $"--{java.Names[0]} {options.ValueOf(java)} is not supported: Barnabas cannot load Java classes. "
+                $"{java.Names[0]} {options.ValueOf(java)} is not supported: Barnabas cannot load Java classes. "
                     + "To rename topics or change records, use connect-mirror-maker.sh with transforms."
             );
         }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Mirror.Legacy;
@@ -18,8 +18,7 @@ internal sealed class LegacyMirrorVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
-            return 0;
+        var options = _all.Parser.ParseOrHelp(arguments);
         var settings = _all.Read(options);
         var environment = ToolEnvironment.Of(context);
         var logger = environment.LoggerFactory.CreateLogger("kafka.tools.MirrorMaker");

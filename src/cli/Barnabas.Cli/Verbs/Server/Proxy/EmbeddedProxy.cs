@@ -1,6 +1,6 @@
 using Barnabas.Broker.Node;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client;
 using Barnabas.Configuration;
@@ -12,16 +12,16 @@ using Barnabas.Server;
 namespace Barnabas.Cli.Verbs.Server.Proxy;
 
 /// <summary>The REST Proxy options of barnabas start.</summary>
-internal sealed class EmbeddedProxyOptions(OptionParser parser)
+internal sealed class EmbeddedProxyOptions(ArgumentParser parser)
 {
     public const string DefaultListener = "http://localhost:8082";
 
-    private readonly OptionSpec _enabled = parser.Flag("rest-proxy", "Runs a REST Proxy, which accepts records over HTTP, in the same process.");
-    private readonly OptionSpec _listener = parser.Value("rest-proxy-listener", "String: url", "The URL of the REST Proxy.", DefaultListener);
-    private readonly OptionSpec _overrides = parser.Value("rest-proxy-override", "String: property=value", "Sets a REST Proxy property; may be repeated.");
+    private readonly Argument _enabled = parser.Flag("--rest-proxy", "Runs a REST Proxy, which accepts records over HTTP, in the same process.");
+    private readonly Argument _listener = parser.Value("--rest-proxy-listener", "The URL of the REST Proxy.", defaultValue: DefaultListener, metavar: "URL");
+    private readonly Argument _overrides = parser.Value("--rest-proxy-override", "Sets a REST Proxy property; may be repeated.", metavar: "KEY=VALUE");
 
     /// <returns>The properties that the options set, or null if the node runs no proxy.</returns>
-    public Dictionary<string, string>? Read(OptionSet options)
+    public Dictionary<string, string>? Read(ArgumentSet options)
     {
         if (!options.Has(_enabled))
         {

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.RestProxy;
 using Barnabas.Server;
 using Barnabas.Server.Container;
@@ -38,8 +38,7 @@ internal sealed class RestProxyStopVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (new OptionParser("Stops the REST Proxies that kafka-rest-start runs.").ParseOrPrint(context, arguments, needsArguments: false) is null)
-            return 0;
+        new ArgumentParser("Stops the REST Proxies that kafka-rest-start runs.").Parse(arguments);
         var running = RunningNodes.FindRestProxies(context);
         if (running.Count == 0)
             throw new VerbException("No REST Proxy to stop");

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Registry.Security;
 
 namespace Barnabas.Cli.Verbs.Server.Registry;
@@ -11,9 +11,8 @@ internal sealed class SchemaRegistryPasswordVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Reads a password from the first line of standard input, and prints its hash for the schema registry's users file.");
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is null)
-            return 0;
+        var parser = new ArgumentParser("Reads a password from the first line of standard input, and prints its hash for the schema registry's users file.");
+        parser.Parse(arguments);
         using var input = new StreamReader(context.Input, Encoding.UTF8, leaveOpen: true);
         if (await input.ReadLineAsync(context.Stop).AsTask().WaitAsync(context.Stop) is not { Length: > 0 } password)
             throw new VerbException("The password is empty. Write it to standard input.");

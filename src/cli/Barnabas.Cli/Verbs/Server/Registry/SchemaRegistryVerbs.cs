@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Server;
 using Barnabas.Server.Container;
 
@@ -23,8 +23,7 @@ internal sealed class SchemaRegistryStopVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (new OptionParser("Stops the schema registries that schema-registry-start runs.").ParseOrPrint(context, arguments, needsArguments: false) is null)
-            return 0;
+        new ArgumentParser("Stops the schema registries that schema-registry-start runs.").Parse(arguments);
         var running = RunningNodes.FindSchemaRegistries(context);
         if (running.Count == 0)
             throw new VerbException("No schema registry to stop");

@@ -1,23 +1,23 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.SchemaRegistry;
 
 namespace Barnabas.Cli.Verbs.Server.WebConsole;
 
 /// <summary>The schema registry options of barnabas console.</summary>
-internal sealed class ConsoleRegistryOptions(OptionParser parser)
+internal sealed class ConsoleRegistryOptions(ArgumentParser parser)
 {
-    private readonly OptionSpec _url = parser.Value("schema-registry", "String: url(s)", "The schema registry with which records are decoded and produced.");
-    private readonly OptionSpec _config = parser.Value(
-        "schema-registry-config",
-        "String: file",
-        "A properties file for the schema registry: basic.auth.*, bearer.auth.* and schema.registry.ssl.*. All console users share these credentials."
+    private readonly Argument _url = parser.Value("--schema-registry", "The schema registry with which records are decoded and produced.", metavar: "URL");
+    private readonly Argument _config = parser.Value(
+        "--schema-registry-config",
+        "A properties file for the schema registry: basic.auth.*, bearer.auth.* and schema.registry.ssl.*. All console users share these credentials.",
+        metavar: "FILE"
     );
 
-    public bool AreSet(OptionSet options) => options.Has(_url) || options.Has(_config);
+    public bool AreSet(ArgumentSet options) => options.Has(_url) || options.Has(_config);
 
     /// <returns>Null if neither option is set.</returns>
-    public SchemaRegistryClient? CreateClient(OptionSet options)
+    public SchemaRegistryClient? CreateClient(ArgumentSet options)
     {
         if (!AreSet(options))
             return null;

@@ -1,6 +1,6 @@
 using System.Net;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Protocol.Threading;
 using Barnabas.Server.Jvm;
 using Barnabas.Server.Memory;
@@ -15,40 +15,35 @@ internal sealed class ConsoleVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var parser = new OptionParser("Runs a web console to monitor traffic and manage topics, records, groups, connectors and users.");
-        var server = parser.Value("bootstrap-server", "String: server(s)", "The servers of the cluster.");
+        var parser = new ArgumentParser("Runs a web console to monitor traffic and manage topics, records, groups, connectors and users.");
+        var server = parser.Value("--bootstrap-server", "The servers of the cluster.", metavar: "HOST:PORT");
         var config = parser.Value(
-            "command-config",
-            "String: file",
+            "--command-config",
             "A client properties file. If it contains credentials, all console users share their permissions. "
-                + "Otherwise, users sign in if the cluster requires authentication."
+                + "Otherwise, users sign in if the cluster requires authentication.",
+            metavar: "FILE"
         );
         var connect = parser.Value(
-            "connect",
-            "String: url",
+            "--connect",
             "Kafka Connect's REST API. Ignored if the worker belongs to another cluster.",
-            "http://localhost:8083"
+            defaultValue: "http://localhost:8083",
+            metavar: "URL"
         );
         var registryOptions = new ConsoleRegistryOptions(parser);
-        var readOnly = parser.Flag("read-only", "Disallow changes to the cluster.");
-        var host = parser.Value("host", "String: host", "The host to listen on.", "localhost");
-        var port = parser.Value("port", "Integer: port", "The port to listen on; 0 picks a free port.", "8080");
-        var basePath = parser.Value(
-            "base-path",
-            "String: path",
-            "The URL prefix behind a reverse proxy, such as /kafka. Defaults to the X-Forwarded-Prefix header."
-        );
-        var allowedHosts = parser.Value("allowed-hosts", "String: hosts", ConsoleListener.AllowedHostsHelp);
-        var proxies = parser.Value("trusted-proxies", "String: IPs", ConsoleListener.TrustedProxiesHelp);
-        var tls = parser.Value("tls-config", "String: file", "Serve HTTPS with the ssl.keystore.* settings in this properties file.");
-        var clusterName = parser.Value("cluster-name", "String: name", ConsoleListener.ClusterNameHelp);
+        var readOnly = parser.Flag("--read-only", "Disallow changes to the cluster.");
+        var host = parser.Value("--host", "The host to listen on.", defaultValue: "localhost");
+        var port = parser.Value("--port", "The port to listen on; 0 picks a free port.", defaultValue: "8080");
+        var basePath = parser.Value("--base-path", "The URL prefix behind a reverse proxy, such as /kafka. Defaults to the X-Forwarded-Prefix header.");
+        var allowedHosts = parser.Value("--allowed-hosts", ConsoleListener.AllowedHostsHelp, metavar: "HOSTS");
+        var proxies = parser.Value("--trusted-proxies", ConsoleListener.TrustedProxiesHelp, metavar: "LIST");
+        var tls = parser.Value("--tls-config", "Serve HTTPS with the ssl.keystore.* settings in this properties file.", metavar: "FILE");
+        var clusterName = parser.Value("--cluster-name", ConsoleListener.ClusterNameHelp, metavar: "NAME");
         var clusters = parser.Value(
-            "clusters",
-            "String: file",
-            "A properties file with several clusters: clusters.N.name, clusters.N.bootstrap.servers and so on. Replaces the options for a single cluster."
+            "--clusters",
+            "A properties file with several clusters: clusters.N.name, clusters.N.bootstrap.servers and so on. Replaces the options for a single cluster.",
+            metavar: "FILE"
         );
-        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
-            return 0;
+        var options = parser.Parse(arguments);
         var published = ConsoleListener.ParseAddress(options.ValueOf(basePath) ?? "", options.ValuesOf(allowedHosts), options.ValuesOf(proxies));
         var settings = new ConsoleListener(options.Required(host), options.IntOf(port), published)
             .WithTls(options.ValueOf(tls), context.Time)

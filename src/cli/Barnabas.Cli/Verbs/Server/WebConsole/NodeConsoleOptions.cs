@@ -1,32 +1,32 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Server.Container;
 
 namespace Barnabas.Cli.Verbs.Server.WebConsole;
 
 /// <summary>The web console options of barnabas start.</summary>
-internal sealed class NodeConsoleOptions(OptionParser parser)
+internal sealed class NodeConsoleOptions(ArgumentParser parser)
 {
     private const string NoListener = "none";
 
-    private readonly OptionSpec _listener = parser.Value(
-        "console-listener",
-        "String: url",
+    private readonly Argument _listener = parser.Value(
+        "--console-listener",
         $"Where the web console listens, with an optional base path; {NoListener} for no console.",
-        "http://localhost:8080"
+        defaultValue: "http://localhost:8080",
+        metavar: "URL"
     );
-    private readonly OptionSpec _hosts = parser.Value("console-allowed-hosts", "String: hosts", ConsoleListener.AllowedHostsHelp);
-    private readonly OptionSpec _proxies = parser.Value("console-trusted-proxies", "String: IPs", ConsoleListener.TrustedProxiesHelp);
-    private readonly OptionSpec _tls = parser.Value(
-        "console-tls-config",
-        "String: file",
-        "A properties file with the ssl.keystore.* settings of an https --console-listener."
+    private readonly Argument _hosts = parser.Value("--console-allowed-hosts", ConsoleListener.AllowedHostsHelp, metavar: "HOSTS");
+    private readonly Argument _proxies = parser.Value("--console-trusted-proxies", ConsoleListener.TrustedProxiesHelp, metavar: "LIST");
+    private readonly Argument _tls = parser.Value(
+        "--console-tls-config",
+        "A properties file with the ssl.keystore.* settings of an https --console-listener.",
+        metavar: "FILE"
     );
-    private readonly OptionSpec _name = parser.Value("console-cluster-name", "String: name", ConsoleListener.ClusterNameHelp);
+    private readonly Argument _name = parser.Value("--console-cluster-name", ConsoleListener.ClusterNameHelp, metavar: "NAME");
 
     /// <returns>Null if the console is disabled, or the container has the variables of kafka-ui.</returns>
     /// <exception cref="VerbException">An option is invalid, or has no effect with this listener.</exception>
-    public ConsoleListener? Read(OptionSet options, TimeProvider time, ContainerHost? container)
+    public ConsoleListener? Read(ArgumentSet options, TimeProvider time, ContainerHost? container)
     {
         var url = ParseUrl(options.Required(_listener));
         if (options.Has(_tls) != (url?.Scheme == "https"))
@@ -52,7 +52,7 @@ internal sealed class NodeConsoleOptions(OptionParser parser)
     }
 
     /// <summary>Fails if an option is set, because a container's console role would ignore it.</summary>
-    public void RequireNone(OptionSet options)
+    public void RequireNone(ArgumentSet options)
     {
         if (options.Has(_listener) || options.Has(_hosts) || options.Has(_proxies) || options.Has(_tls) || options.Has(_name))
             throw new VerbException("The --console-* options apply only to a broker's console. Set SERVER_PORT or the other variables of the console role");

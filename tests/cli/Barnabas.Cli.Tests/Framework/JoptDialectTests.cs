@@ -1,19 +1,19 @@
-using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Tests.Framework;
 
-public sealed class OptionParserTests
+public sealed class JoptDialectTests
 {
-    private readonly OptionParser _parser = new("Test.");
-    private readonly OptionSpec _topic;
-    private readonly OptionSpec _list;
-    private readonly OptionSpec _state;
+    private readonly ArgumentParser _parser = new("Test.");
+    private readonly Argument _topic;
+    private readonly Argument _list;
+    private readonly Argument _state;
 
-    public OptionParserTests()
+    public JoptDialectTests()
     {
-        _topic = _parser.Value("topic", "String: topic", "A topic.");
-        _list = _parser.Flag("list", "List.");
-        _state = _parser.OptionalValue("state", "String", "A state.");
+        _topic = _parser.Value("--topic", "A topic.");
+        _list = _parser.Flag("--list", "List.");
+        _state = _parser.OptionalValue("--state", "A state.");
     }
 
     [Fact]
