@@ -15,7 +15,7 @@ internal static class ArgumentPage
         if (parser.Parent is { } parent)
             words.AddRange([.. RequiredOptions(parent), parser.Name]);
         words.AddRange([.. RequiredOptions(parser), "[OPTION...]"]);
-        words.AddRange(Positionals(parser).Select(argument => argument.Metavar ?? argument.Name));
+        words.AddRange(Positionals(parser).Select(argument => argument.Metavar ?? $"[{argument.Name}...]"));
         if (parser.Commands.Count > 0)
             words.Add($"{{{string.Join(',', parser.Commands.Select(command => command.Name))}}} ...");
         return string.Join("\n       ", Wrap(words, Width - "usage: ".Length)) + "\n";

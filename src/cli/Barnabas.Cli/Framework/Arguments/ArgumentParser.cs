@@ -98,7 +98,7 @@ internal sealed class ArgumentParser
     /// <summary>Adds an option that prints the version and exits.</summary>
     public void Version(string names, string help) => Add(ArgumentKind.Version, names, help);
 
-    /// <summary>Adds positional arguments. Unless a usage text is given, the usage shows their name.</summary>
+    /// <summary>Adds positional arguments. Unless a usage text is given, the usage shows them as an optional list.</summary>
     public Argument Positional(string name, string help, string? usage = null) => Add(ArgumentKind.Positional, name, help, usage);
 
     /// <summary>Adds the <c>--json</c> option, which needs one of the actions, if any are given. See <see cref="ArgumentSet.IsJsonRequested"/>.</summary>

@@ -26,7 +26,8 @@ internal sealed class JmxVerb : Verb
         parser.Value("--jmx-url", "Ignored: JMX is not supported. Use --url.", metavar: "URL");
         var name = parser.Value(
             "--object-name",
-            "A metric name or Kafka MBean name (kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec); may be given more than once. Defaults to all metrics.",
+            "A metric name or Kafka MBean name (kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec); may be given more than once. "
+                + "Defaults to all metrics.",
             metavar: "NAME"
         );
         var interval = parser.Value("--reporting-interval", "Milliseconds between two lines; -1 for one line.", defaultValue: "2000", metavar: "MS");

@@ -14,7 +14,8 @@ internal sealed class DeleteRecordsVerb : Verb
         var server = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
         var file = parser.Value(
             "--offset-json-file",
-            "REQUIRED: A file with {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}; offset -1 means up to the high watermark.",
+            "REQUIRED: A file with {\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"offset\":1}],\"version\":1}; offset -1 means up to "
+                + "the high watermark.",
             metavar: "FILE"
         );
         var config = parser.Value("--command-config", "Properties of the admin client.", metavar: "FILE");
