@@ -60,7 +60,7 @@ install_barnabas() {
   cp -R "$distribution"/{bin,config,etc,share,LICENSE,NOTICE,licenses} $home/
   # The Native AOT binary needs none of the assemblies. A distribution with the .NET runtime needs them all.
   if [ -e "$distribution/libexec/libcoreclr.so" ]; then cp -R "$distribution"/libexec/. $home/libexec/
-  else cp -R "$distribution"/libexec/{barnabas,libe_sqlite3.so,libzstd.so,console} $home/libexec/; fi
+  else cp -R "$distribution"/libexec/{barnabas,libe_sqlite3.so,console} $home/libexec/; fi
   rm -r $home/bin/windows
   # Other containers reach the controller under the container's name.
   sed -i '/^# With localhost/d; /^advertised\.host\.name=/d' $home/config/zookeeper.properties

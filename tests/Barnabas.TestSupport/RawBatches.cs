@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.IO.Hashing;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
@@ -83,10 +84,8 @@ public static class RawBatches
     public static byte[] ZstdStream(ReadOnlySpan<byte> data, int windowLog, bool hasChecksum = false)
     {
         using var frame = new MemoryStream();
-        using (var stream = new ZstdSharp.CompressionStream(frame, 3))
+        using (var stream = new ZstandardStream(frame, new ZstandardCompressionOptions { WindowLog2 = windowLog, AppendChecksum = hasChecksum }))
         {
-            stream.SetParameter(ZstdSharp.Unsafe.ZSTD_cParameter.ZSTD_c_windowLog, windowLog);
-            stream.SetParameter(ZstdSharp.Unsafe.ZSTD_cParameter.ZSTD_c_checksumFlag, hasChecksum ? 1 : 0);
             stream.Write(data);
             stream.Flush();
         }

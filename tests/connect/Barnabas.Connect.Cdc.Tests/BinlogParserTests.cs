@@ -3,6 +3,7 @@ using Barnabas.Connect.Cdc.MySql;
 using Barnabas.Connect.Cdc.MySql.Binlog;
 using Barnabas.Connect.Cdc.MySql.Ddl;
 using Barnabas.Connect.Errors;
+using Barnabas.Tests.Support;
 
 namespace Barnabas.Connect.Cdc.Tests;
 
@@ -72,9 +73,8 @@ public sealed class BinlogParserTests
             .. variables,
             .. "d\0alter table `t` add (a int, b enum('x')), /*!5 rename to u */"u8,
         ];
-        using var compressor = new ZstdSharp.Compressor();
         var inner = Frame(EventType.Query, query, hasChecksum: false);
-        byte[] payload = [2, 1, 0, 3, 1, (byte)inner.Length, 0, .. compressor.Wrap(inner)];
+        byte[] payload = [2, 1, 0, 3, 1, (byte)inner.Length, 0, .. RawBatches.Compress(Protocol.Compression.CompressionType.Zstd, inner)];
         foreach (var seed in TestSeeds.Range(3000))
         {
             var random = new Random(seed);

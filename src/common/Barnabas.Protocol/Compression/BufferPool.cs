@@ -67,12 +67,7 @@ public sealed class BufferPool
     {
         // Array pools round sizes up to a power of two.
         var reserved = (long)BitOperations.RoundUpToPowerOf2((uint)minimumBytes);
-        var total = Count(reserved);
-        if (!_isUnrefused && !_budget.Allows(reserved, total))
-        {
-            Count(-reserved);
-            throw new BufferPoolExhaustedException(MaxRentedBytes);
-        }
+        Charge(reserved);
         try
         {
             // Requests hold their arrays only while they compute, and can rent no large ones until the total is below the limit again.
@@ -100,7 +95,29 @@ public sealed class BufferPool
         _arrays.Return(array);
     }
 
+    /// <summary>Counts memory that a library allocates outside the pool, until the result is disposed.</summary>
+    /// <exception cref="BufferPoolExhaustedException">The total limit would be exceeded.</exception>
+    internal Reservation Reserve(long bytes)
+    {
+        Charge(bytes);
+        return new(this, bytes);
+    }
+
+    private void Charge(long bytes)
+    {
+        var total = Count(bytes);
+        if (_isUnrefused || _budget.Allows(bytes, total))
+            return;
+        Count(-bytes);
+        throw new BufferPoolExhaustedException(MaxRentedBytes);
+    }
+
     private long Count(long bytes) => Interlocked.Add(ref _isUnrefused ? ref _budget.UnrefusedBytes : ref _budget.RefusableBytes, bytes);
+
+    internal readonly struct Reservation(BufferPool pool, long bytes) : IDisposable
+    {
+        public void Dispose() => pool.Count(-bytes);
+    }
 
     /// <summary>The total limit. Its last eighth is reserved for small arrays, so that a few huge batches cannot cause ordinary ones to be rejected.</summary>
     private sealed class Budget(long maxBytes)

@@ -6,7 +6,6 @@ namespace Barnabas.Protocol.Compression;
 public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int SmallestArrayBytes = 256;
-    private readonly BufferPool _pool;
     private byte[] _array;
     private int _written;
 
@@ -14,7 +13,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     public PooledBuffer(BufferPool pool, int initialBytes, int limitBytes)
     {
         ArgumentNullException.ThrowIfNull(pool);
-        _pool = pool;
+        Pool = pool;
         LimitBytes = limitBytes;
         _array = pool.Rent(Math.Max(Math.Min(initialBytes, limitBytes), SmallestArrayBytes));
     }
@@ -33,6 +32,8 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 
     /// <summary>The written bytes, valid until the next write or disposal.</summary>
     public Span<byte> WrittenSpan => _array.AsSpan(0, _written);
+
+    internal BufferPool Pool { get; }
 
     /// <inheritdoc/>
     public void Advance(int count)
@@ -86,7 +87,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         _array = [];
         _written = 0;
         if (array.Length > 0)
-            _pool.Return(array);
+            Pool.Return(array);
     }
 
     /// <summary>Returns the last <paramref name="writtenBytes"/> of the content, followed by <paramref name="freeBytes"/> of free space.</summary>
@@ -110,11 +111,11 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         var needed = (long)_written + bytes;
         if (needed > LimitBytes)
             throw new DecompressedSizeExceededException(LimitBytes);
-        var larger = _pool.Rent((int)Math.Min(Math.Max(needed, _array.Length * 2L), Math.Max(needed, LimitBytes)));
+        var larger = Pool.Rent((int)Math.Min(Math.Max(needed, _array.Length * 2L), Math.Max(needed, LimitBytes)));
         _array.AsSpan(0, _written).CopyTo(larger);
         var old = _array;
         _array = larger;
         if (old.Length > 0)
-            _pool.Return(old);
+            Pool.Return(old);
     }
 }

@@ -1,50 +1,50 @@
-using ZstdSharp;
-using ZstdSharp.Unsafe;
+using System.IO.Compression;
+using System.Numerics;
 
 namespace Barnabas.Protocol.Compression;
 
 /// <summary>
-/// Compresses with tables from a pool's budget. At high levels they are many times larger than the input, and <see cref="ZstdCodec"/> would keep them outside
-/// the heap, once for each thread.
+/// Compresses with tables that count toward a pool's budget. At high levels they are many times larger than the input, and <see cref="ZstdCodec"/> would keep
+/// them outside the heap, once for each thread.
 /// </summary>
 internal sealed class PooledZstdCodec(int level, BufferPool pool) : ICompressionCodec
 {
-    private const int MaxThreadTableBytes = 2 * 1024 * 1024;
+    private const int MiB = 1024 * 1024;
+    private const int MaxThreadTableBytes = 4 * MiB;
 
     public CompressionType Type => CompressionType.Zstd;
 
     /// <summary>Compresses at the highest level, up to the configured one, whose tables fit into the pool.</summary>
-    public unsafe void Compress(ReadOnlySpan<byte> source, PooledBuffer destination)
+    public void Compress(ReadOnlySpan<byte> source, PooledBuffer destination)
     {
         var fitting = level;
-        var tableBytes = GetTableBytes(fitting, source.Length);
+        var tableBytes = GetMaxTableBytes(fitting, source.Length);
         while (tableBytes > Math.Max(MaxThreadTableBytes, pool.GetMaxBufferBytes(buffers: 4)))
-            tableBytes = GetTableBytes(--fitting, source.Length);
+            tableBytes = GetMaxTableBytes(--fitting, source.Length);
         if (tableBytes <= MaxThreadTableBytes)
         {
             CompressionCodecs.Create(Type, fitting).Compress(source, destination);
             return;
         }
 
-        var output = ZstdCodec.GetOutput(source.Length, destination);
-        using var tables = new PooledBuffer(pool, (int)tableBytes, (int)tableBytes);
-        nuint result;
-        fixed (byte* workspace = tables.GetSpan())
-        fixed (byte* input = source)
-        fixed (byte* compressed = output)
-        {
-            var context = Methods.ZSTD_initStaticCCtx(workspace, (nuint)tableBytes);
-            result = Methods.ZSTD_compressCCtx(context, compressed, (nuint)output.Length, input, (nuint)source.Length, fitting);
-        }
-        if (Methods.ZSTD_getErrorCode(result) == ZSTD_ErrorCode.ZSTD_error_dstSize_tooSmall)
-            throw new DecompressedSizeExceededException(destination.LimitBytes);
-        if (Methods.ZSTD_isError(result))
-            throw new ZstdException(Methods.ZSTD_getErrorCode(result), Methods.ZSTD_getErrorName(result));
-        destination.Advance((int)result);
+        using var tables = pool.Reserve(tableBytes);
+        using var encoder = new ZstandardEncoder(fitting);
+        ZstdCodec.Compress(encoder, source, destination);
     }
 
     public void Decompress(ReadOnlySpan<byte> source, PooledBuffer destination) => CompressionCodecs.Get(Type).Decompress(source, destination);
 
-    private static long GetTableBytes(int level, int sourceBytes) =>
-        (long)Methods.ZSTD_estimateCCtxSize_usingCParams(Methods.ZSTD_getCParams(level, (ulong)sourceBytes, 0));
+    // Bounds the tables and window of libzstd's levels. It shrinks them for a small input, to two tables of 8 bytes for each byte of the window.
+    private static long GetMaxTableBytes(int level, int sourceBytes) =>
+        Math.Min(
+            (17L * BitOperations.RoundUpToPowerOf2((uint)sourceBytes)) + MiB,
+            level switch
+            {
+                <= 3 => MaxThreadTableBytes,
+                <= 8 => 12 * MiB,
+                <= 14 => 64 * MiB,
+                <= 19 => 96 * MiB,
+                _ => 800 * MiB,
+            }
+        );
 }

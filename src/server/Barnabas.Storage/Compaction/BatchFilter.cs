@@ -123,7 +123,7 @@ internal sealed class BatchFilter(
         if (records.Batch.Compression == CompressionType.None)
             return Array.MaxLength;
         var bufferBytes = Math.Max(pool.GetMaxBufferBytes(), BitOperations.RoundUpToPowerOf2((uint)records.Bytes.Length));
-        return (int)Math.Max(records.Bytes.Length, Math.Min(bufferBytes, ZstdContext.MaxPortableContentBytes));
+        return (int)Math.Max(records.Bytes.Length, Math.Min(bufferBytes, ZstdCodec.MaxPortableContentBytes));
     }
 
     /// <summary>

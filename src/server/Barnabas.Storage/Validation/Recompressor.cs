@@ -52,7 +52,7 @@ internal static class Recompressor
     )
     {
         // Every client can read gzip, of any size.
-        if (target == CompressionType.Zstd && records.Length > ZstdContext.MaxPortableContentBytes)
+        if (target == CompressionType.Zstd && records.Length > ZstdCodec.MaxPortableContentBytes)
             target = CompressionType.Gzip;
         var level = (target == config.CompressionType ? config.CompressionLevel : null) ?? CompressionTypes.DefaultLevel(target);
         var codec = target == CompressionType.Zstd ? new PooledZstdCodec(level, pool) : CompressionCodecs.Create(target, level);

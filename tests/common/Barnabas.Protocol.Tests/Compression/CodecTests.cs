@@ -4,6 +4,7 @@ using System.Text;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 using Barnabas.Protocol.Tests.Records;
+using Barnabas.Tests.Support;
 using K4os.Compression.LZ4.Streams;
 
 namespace Barnabas.Protocol.Tests.Compression;
@@ -80,9 +81,7 @@ public sealed class CodecTests
     }
 
     [Theory]
-    [InlineData(CompressionType.Snappy)]
-    [InlineData(CompressionType.Lz4)]
-    [InlineData(CompressionType.Zstd)]
+    [MemberData(nameof(Compressing))]
     public void Truncated_input_is_invalid(CompressionType type)
     {
         var codec = CompressionCodecs.Get(type);
@@ -110,6 +109,38 @@ public sealed class CodecTests
     [InlineData(CompressionType.Snappy, "00", "")]
     public void Decompress_reads_valid_blocks_that_the_encoders_do_not_write(CompressionType type, string hex, string expected) =>
         Assert.Equal(Encoding.ASCII.GetBytes(expected), Decompress(CompressionCodecs.Get(type), Convert.FromHexString(hex.Replace(" ", "")), 1_000_000));
+
+    [Theory]
+    [InlineData(17, true)]
+    [InlineData(22, false)]
+    public void The_window_of_a_zstd_frame_counts_toward_the_budget(int windowLog, bool fits)
+    {
+        const int ContentBytes = 2 << 20;
+        var pool = new BufferPool(ArrayPool<byte>.Shared, ContentBytes, 7 << 20);
+        var frame = RawBatches.ZstdStream(new byte[ContentBytes], windowLog);
+        using var other = new PooledBuffer(pool, ContentBytes, ContentBytes);
+        using var output = new PooledBuffer(pool, ContentBytes, ContentBytes);
+        Assert.Equal(fits, ((IPortableDecoder)CompressionCodecs.Get(CompressionType.Zstd)).TryDecompressPortable(frame, output));
+        Assert.Equal(2 * ContentBytes, pool.RentedBytes);
+    }
+
+    [Fact]
+    public void The_tables_of_a_high_zstd_level_count_toward_the_budget()
+    {
+        var pool = new BufferPool(ArrayPool<byte>.Shared, int.MaxValue, 64 << 20);
+        var (codec, data) = (new PooledZstdCodec(22, pool), new byte[200_000]);
+        using (pool.Reserve(54 << 20))
+            Assert.Throws<BufferPoolExhaustedException>(() => Compress(codec, data));
+        Assert.Equal(data, Decompress(codec, Compress(codec, data), data.Length));
+        Assert.Equal(0, pool.RentedBytes);
+    }
+
+    [Fact]
+    public void A_zstd_frame_with_very_many_blocks_is_read()
+    {
+        byte[] frame = [0x28, 0xb5, 0x2f, 0xfd, 0, 0x58, .. Enumerable.Repeat<byte[]>([0x22, 3, 0, 7], 20_000).SelectMany(block => block), 1, 0, 0];
+        Assert.Equal(Enumerable.Repeat((byte)7, 2_000_000), Decompress(CompressionCodecs.Get(CompressionType.Zstd), frame, int.MaxValue));
+    }
 
     [Fact]
     public void Unframed_snappy_blocks_are_read()

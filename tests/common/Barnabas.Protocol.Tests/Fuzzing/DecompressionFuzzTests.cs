@@ -1,10 +1,10 @@
 using System.Buffers;
+using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using Barnabas.Protocol.Compression;
 using Barnabas.Tests.Support;
 using K4os.Compression.LZ4;
 using Snappier;
-using ZstdSharp;
 
 namespace Barnabas.Protocol.Tests.Fuzzing;
 
@@ -72,40 +72,35 @@ public sealed class DecompressionFuzzTests
     }
 
     [Fact]
-    public void NativeZstd_and_its_managed_fallback_accept_the_same_frames()
+    public void A_portable_zstd_frame_gives_the_same_result_with_a_window_and_without_one()
     {
-        using var native = NativeZstd.TryCreate();
-        using var managed = new ManagedZstd();
-        using var compressor = new Compressor();
-        Assert.NotNull(native);
-        var decodeNative = RejectOnError((input, output) => native.Decode(input, output, out var written) == ZstdResult.Decoded ? written : -1);
-        var decodeManaged = RejectOnError((input, output) => managed.Decode(input, output, out var written) == ZstdResult.Decoded ? written : -1);
+        var codec = (IPortableDecoder)CompressionCodecs.Get(CompressionType.Zstd);
         foreach (var seed in Seeds())
         {
             var data = CreateData(seed);
-            var frame = compressor.Wrap(data).ToArray();
-            Compare(seed, data, frame, decodeNative, decodeManaged);
-            Compare(seed, data, frame, decodeManaged, decodeNative);
-            var stream = RawBatches.ZstdStream(data, 10 + (seed & 3));
-            Compare(seed, data, stream, Portable(native), decodeManaged);
-            Compare(seed, data, stream, Portable(managed), Portable(native));
+            var frame = RawBatches.ZstdStream(data, 10 + (seed & 3));
+            Compare(seed, data, frame, Portable, (input, output) => ZstandardDecoder.TryDecompress(input, output, out var written) ? written : -1);
+            Compare(seed, data, frame, Portable, Streaming);
         }
 
-        static Decoder Portable(ZstdContext context) =>
-            (input, output) => context.DecodePortable(input, output, out var written) == ZstdResult.Decoded ? written : -1;
-
-        static Decoder RejectOnError(Decoder decode) =>
-            (input, output) =>
+        int Portable(ReadOnlySpan<byte> input, Span<byte> output)
+        {
+            using var buffer = new PooledBuffer(BufferPool.Shared, 0, output.Length);
+            try
             {
-                try
-                {
-                    return decode(input, output);
-                }
-                catch (ZstdException)
-                {
-                    return -1;
-                }
-            };
+                return codec.TryDecompressPortable(input, buffer) && buffer.WrittenSpan.TryCopyTo(output) ? buffer.WrittenBytes : -1;
+            }
+            catch (KafkaException)
+            {
+                return -1;
+            }
+        }
+
+        static int Streaming(ReadOnlySpan<byte> input, Span<byte> output)
+        {
+            using var decoder = new ZstandardDecoder();
+            return decoder.Decompress(input, output, out _, out var written) == OperationStatus.Done ? written : -1;
+        }
     }
 
     [Theory]

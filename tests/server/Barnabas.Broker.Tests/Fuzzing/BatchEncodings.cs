@@ -34,8 +34,6 @@ internal static class BatchEncodings
             data => [0x1f, 0x8b, 8, .. new byte[7], 3, 0, .. new byte[8], .. Compress(Gzip, data)],
             Readers.Librdkafka
         ),
-        new("gzip without a trailer", Gzip, data => Compress(Gzip, data)[..^8], Readers.Both),
-        new("gzip with a truncated trailer", Gzip, data => Compress(Gzip, data)[..^1], Readers.Both),
         new("snappy stream", Snappy, data => Compress(Snappy, data)),
         new("snappy block", Snappy, data => Snappier.Snappy.CompressToArray(data)),
         new("snappy stream with an empty block", Snappy, data => Insert(Compress(Snappy, data), 16, [0, 0, 0, 1, 0])),

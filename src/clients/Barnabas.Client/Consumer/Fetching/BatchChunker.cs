@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
-using ZstdSharp;
 
 namespace Barnabas.Client.Consumer.Fetching;
 
@@ -43,7 +42,7 @@ internal sealed class BatchChunker : IDisposable
         {
             _ when batch.RecordCount <= 0 => null,
             CompressionType.Gzip => new(batch, new GZipStream(new MemoryStream(batch.Payload.ToArray()), CompressionMode.Decompress)),
-            CompressionType.Zstd => new(batch, new DecompressionStream(new MemoryStream(batch.Payload.ToArray()))),
+            CompressionType.Zstd => new(batch, new ZstandardStream(new MemoryStream(batch.Payload.ToArray()), CompressionMode.Decompress)),
             CompressionType.Lz4 when Lz4BlockStream.CanDecode(batch.Payload.Span) => new(batch, new Lz4BlockStream(batch.Payload)),
             _ => null,
         };
@@ -65,7 +64,7 @@ internal sealed class BatchChunker : IDisposable
             if (_remaining == 0 && _records.ReadByte() >= 0)
                 throw new InvalidRecordException("Incorrect declared batch size, records still remaining in file");
         }
-        catch (Exception error) when (error is InvalidDataException or EndOfStreamException or ZstdException)
+        catch (Exception error) when (error is InvalidDataException or IOException)
         {
             throw new InvalidRecordException($"Failed to decompress record stream: {error.Message}", error);
         }

@@ -125,7 +125,7 @@ internal readonly record struct BinlogEvent(
                     return bytes;
             }
         }
-        catch (Exception error) when (error is IOException or InvalidDataException or ZstdSharp.ZstdException)
+        catch (Exception error) when (error is IOException or InvalidDataException)
         {
             throw new MalformedBinlogException($"a compressed event is corrupt ({error.Message.TrimEnd('.')})");
         }

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.IO.Hashing;
 
 namespace Barnabas.Connect.Cdc.MySql.Binlog;
@@ -109,7 +110,7 @@ internal sealed class EventFramer : IDisposable
         System.Runtime.InteropServices.MemoryMarshal.TryGetArray(container.Body[^reader.Rest.Length..], out var data);
         var stored = new MemoryStream(data.Array!, data.Offset, data.Count);
         _payload?.Dispose();
-        _payload = compression == Zstd ? new ZstdSharp.DecompressionStream(stored, leaveOpen: false) : stored;
+        _payload = compression == Zstd ? new ZstandardStream(stored, CompressionMode.Decompress) : stored;
         (_container, _payloadBytes) = (container, compression == Zstd ? size : data.Count);
         return ReadUnpacked();
     }

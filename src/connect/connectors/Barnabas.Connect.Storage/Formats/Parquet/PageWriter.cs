@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using Barnabas.Connect.Storage.Thrift;
 using Snappier;
-using ZstdSharp;
 
 namespace Barnabas.Connect.Storage.Formats.Parquet;
 
@@ -23,7 +22,6 @@ internal sealed class PageWriter : IDisposable
     private readonly ArrayBufferWriter<byte> _body = new();
     private readonly ArrayBufferWriter<byte> _metadata = new();
     private readonly MemoryStream _compressed = new();
-    private Compressor? _zstd;
 
     public PageWriter(Stream output, ParquetCodec codec)
     {
@@ -60,11 +58,7 @@ internal sealed class PageWriter : IDisposable
         Write(Magic);
     }
 
-    public void Dispose()
-    {
-        _zstd?.Dispose();
-        _compressed.Dispose();
-    }
+    public void Dispose() => _compressed.Dispose();
 
     private void WritePage(ReadOnlySpan<byte> body, ThriftStruct header)
     {
@@ -86,10 +80,12 @@ internal sealed class PageWriter : IDisposable
                 gzip.Write(body);
             return _compressed.GetBuffer().AsSpan(0, (int)_compressed.Length);
         }
-        var bound = Codec == ParquetCodec.Snappy ? Snappy.GetMaxCompressedLength(body.Length) : Compressor.GetCompressBound(body.Length);
+        var bound = Codec == ParquetCodec.Snappy ? Snappy.GetMaxCompressedLength(body.Length) : (int)ZstandardEncoder.GetMaxCompressedLength(body.Length);
         _compressed.Capacity = Math.Max(_compressed.Capacity, bound);
         var buffer = _compressed.GetBuffer().AsSpan();
-        return buffer[..(Codec == ParquetCodec.Snappy ? Snappy.Compress(body, buffer) : (_zstd ??= new Compressor()).Wrap(body, buffer))];
+        if (Codec == ParquetCodec.Snappy)
+            return buffer[..Snappy.Compress(body, buffer)];
+        return ZstandardEncoder.TryCompress(body, buffer, out var written) ? buffer[..written] : throw new InvalidOperationException("Cannot compress a page.");
     }
 
     private void WriteStruct(ThriftStruct structure)
