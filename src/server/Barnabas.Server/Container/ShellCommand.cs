@@ -11,15 +11,17 @@ internal static class ShellCommand
     /// <exception cref="HostException">The command failed, timed out or printed nothing.</exception>
     public static string Run(string variable, string command)
     {
-        using var process = Process.Start(new ProcessStartInfo("bash", ["-c", command]) { RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (!output.Wait(Timeout) || !process.WaitForExit(Timeout))
+        try
         {
-            process.Kill(entireProcessTree: true);
+            var result = Process.RunAndCaptureText("bash", ["-c", command], Timeout);
+            Console.Error.Write(result.StandardError);
+            return result.ExitStatus.ExitCode == 0 && result.StandardOutput.Trim() is { Length: > 0 } value
+                ? value
+                : throw new HostException($"The command in {variable} failed or printed nothing. Correct it, or use a fixed value instead");
+        }
+        catch (TimeoutException)
+        {
             throw new HostException($"The command in {variable} timed out");
         }
-        return process.ExitCode == 0 && output.Result.Trim() is { Length: > 0 } value
-            ? value
-            : throw new HostException($"The command in {variable} failed or printed nothing. Correct it, or use a fixed value instead");
     }
 }

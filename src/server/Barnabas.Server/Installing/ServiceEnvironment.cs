@@ -94,11 +94,8 @@ internal sealed partial class ServiceEnvironment
         start.Environment["PATH"] = Environment.GetEnvironmentVariable("PATH");
         foreach (var (name, value) in _variables)
             start.Environment[name] = value;
-        using var process = Process.Start(start)!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd() + errors.Result;
-        process.WaitForExit();
-        return (process.ExitCode == 0, output.Trim());
+        var result = Process.RunAndCaptureText(start);
+        return (result.ExitStatus.ExitCode == 0, (result.StandardOutput + result.StandardError).Trim());
     }
 
     [GeneratedRegex(@"^[ \t]*(\w+)[ \t]*=(.*)$", RegexOptions.Multiline)]

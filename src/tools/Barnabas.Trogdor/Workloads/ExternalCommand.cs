@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json.Nodes;
-using Barnabas.Server;
 using Barnabas.Trogdor.Specs;
 
 namespace Barnabas.Trogdor.Workloads;
@@ -112,7 +112,7 @@ internal sealed class ExternalCommand : Workload
     private async Task TerminateAsync(Process process, TimeProvider time)
     {
         using var grace = new CancellationTokenSource(_shutdownGracePeriod, time);
-        if (!OperatingSystem.IsWindows() && NativeProcess.Terminate(process.Id))
+        if (!OperatingSystem.IsWindows() && process.Signal(PosixSignal.SIGTERM))
             await process.WaitForExitAsync(grace.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         process.Kill(entireProcessTree: true);
         await process.WaitForExitAsync(CancellationToken.None);
