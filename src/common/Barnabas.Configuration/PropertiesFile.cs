@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Barnabas.Configuration;
 
@@ -8,19 +9,26 @@ public static class PropertiesFile
 {
     private const string Malformed = "Malformed \\uxxxx encoding.";
 
-    /// <summary>Reads a file in any encoding that <see cref="TextDecoder"/> supports.</summary>
+    /// <summary>Reads a file in UTF-8, in ISO-8859-1 or with a byte order mark.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    /// <exception cref="ConfigException">An escape in it is malformed; the message names file and line.</exception>
-    public static Dictionary<string, string> Load(string path) => Parse(TextDecoder.ReadFile(path), path);
+    /// <exception cref="ConfigException">It cannot be decoded, or an escape in it is malformed; the message names the file.</exception>
+    public static Dictionary<string, string> Load(string path) => Parse(ReadText(path), path);
 
     /// <summary>Reads a file, keeping malformed escapes as written. Used for log4j files, which may contain Windows paths.</summary>
     /// <returns>The entries in file order.</returns>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static IReadOnlyList<PropertiesEntry> ReadLeniently(string path) => [.. Entries(TextDecoder.ReadFile(path))];
+    public static IReadOnlyList<PropertiesEntry> ReadLeniently(string path) => [.. Entries(ReadText(path))];
 
     /// <summary>Parses properties text. For duplicate keys, the last value wins.</summary>
     /// <exception cref="ConfigException">A <c>\u</c> escape is malformed.</exception>
     public static Dictionary<string, string> Parse(string text) => Parse(text, path: null);
+
+    /// <summary>Decodes a file. Text that is not UTF-8 is ISO-8859-1, the encoding of Kafka's files.</summary>
+    internal static string ReadText(string path)
+    {
+        var bytes = File.ReadAllBytes(path);
+        return TextInput.DecodeFile(path, bytes, Utf8.IsValid(bytes) || bytes.Contains((byte)0) ? null : Encoding.Latin1);
+    }
 
     private static Dictionary<string, string> Parse(string text, string? path)
     {
@@ -31,6 +39,9 @@ public static class PropertiesFile
                 throw new ConfigException(
                     path is null ? Malformed : $"{path}, line {entry.Line} ({entry.Key}): {Malformed} A backslash is written as \\\\, or as / in paths."
                 );
+            // ISO-8859-1 has no printable characters in this range, but Windows' code pages do.
+            if (path is not null && entry.Value.AsSpan().ContainsAnyInRange('\u0080', '\u009f'))
+                throw new ConfigException($"{path}, line {entry.Line} ({entry.Key}): The value is neither UTF-8 nor ISO-8859-1. Save the file as UTF-8.");
             result[entry.Key] = entry.Value;
         }
 

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using Barnabas.Configuration;
 
 namespace Barnabas.Web;
 
@@ -25,6 +27,20 @@ public sealed record HttpRequest
 
     /// <summary>The query as it was sent, without its question mark.</summary>
     public string Query => Target.IndexOf('?', StringComparison.Ordinal) is >= 0 and var at ? Target[(at + 1)..] : "";
+
+    /// <summary>Decodes the body, which is UTF-8 unless it has a byte order mark.</summary>
+    /// <exception cref="HttpException">The body cannot be decoded (400).</exception>
+    public string ReadText()
+    {
+        try
+        {
+            return TextInput.Decode(Body.Span);
+        }
+        catch (DecoderFallbackException error)
+        {
+            throw new HttpException(400, $"The body is {error.Message}. Send it as UTF-8.");
+        }
+    }
 
     /// <summary>Returns a header's value, or null if it is missing.</summary>
     public string? Header(string name) => Headers.GetValueOrDefault(name);

@@ -21,13 +21,14 @@ internal static class ConnectFiles
     {
         if (!File.Exists(file))
             return Running(file, ConfigFile.Load(file));
-        var text = TextDecoder.ReadFile(file);
-        if (!text.AsSpan().TrimStart().StartsWith("{"))
+        if (!file.EndsWith(".json", StringComparison.OrdinalIgnoreCase) && !PropertiesFile.ReadText(file).AsSpan().TrimStart().StartsWith("{"))
             return Running(file, PropertiesFile.Load(file));
         try
         {
-            using var document = JsonDocument.Parse(text, Json);
+            using var document = JsonDocument.Parse(TextFile.Read(file), Json);
             var root = document.RootElement;
+            if (root.ValueKind != JsonValueKind.Object)
+                throw new HostException($"{file} must contain one JSON object");
             if (!root.TryGetProperty("config", out var config) || config.ValueKind != JsonValueKind.Object)
                 return Running(file, Map(file, root));
             var configs = Map(file, config);

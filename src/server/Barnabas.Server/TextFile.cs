@@ -1,27 +1,23 @@
 using System.Text;
+using Barnabas.Configuration;
 
 namespace Barnabas.Server;
 
-/// <summary>Reads input text files as UTF-8, unless a byte order mark specifies another encoding.</summary>
+/// <summary>Reads the text files that a command line names.</summary>
 internal static class TextFile
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
-    /// <exception cref="HostException">The file does not exist or is not valid UTF-8.</exception>
-    public static string Read(string path)
+    /// <exception cref="HostException">The file does not exist or cannot be decoded.</exception>
+    public static string Read(string path, Encoding? declared = null)
     {
-        if (Directory.Exists(path))
-            throw new HostException($"{path} (Is a directory)");
         if (!File.Exists(path))
-            throw new HostException($"{path} (No such file or directory)");
+            throw new HostException(Directory.Exists(path) ? $"{path} (Is a directory)" : $"{path} (No such file or directory)");
         try
         {
-            using var reader = new StreamReader(path, Strict, detectEncodingFromByteOrderMarks: true);
-            return reader.ReadToEnd();
+            return TextInput.ReadFile(path, declared);
         }
-        catch (DecoderFallbackException)
+        catch (ConfigException error)
         {
-            throw new HostException($"{path} is not UTF-8: save it as UTF-8 and try again");
+            throw new HostException(error.Message);
         }
     }
 }

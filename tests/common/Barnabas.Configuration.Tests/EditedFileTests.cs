@@ -40,9 +40,27 @@ public sealed class EditedFileTests : IDisposable
     {
         File.WriteAllBytes(_file, new UnicodeEncoding(false, byteOrderMark: false).GetBytes("a=b"));
         Assert.Equal(
-            $"{_file} is not text, or UTF-16 without a byte-order mark: save it as UTF-8.",
+            $"{_file} is binary, or UTF-16 without a byte order mark: save it as UTF-8 and try again",
             Assert.Throws<ConfigException>(() => PropertiesFile.Load(_file)).Message
         );
+    }
+
+    [Theory]
+    [InlineData("EFBBBF613DF1", "is not valid UTF-8")]
+    [InlineData("FFFE61003D0000D8", "is not valid UTF-16")]
+    [InlineData("FEFF0061003D00", "is not valid UTF-16BE")]
+    [InlineData("23800A613D80", "line 2 (a): The value is neither UTF-8 nor ISO-8859-1")]
+    public void An_undecodable_properties_file_is_rejected(string hex, string cause)
+    {
+        File.WriteAllBytes(_file, Convert.FromHexString(hex));
+        Assert.Contains(cause, Assert.Throws<ConfigException>(() => PropertiesFile.Load(_file)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_a_properties_file_may_be_ISO_8859_1()
+    {
+        File.WriteAllText(_file, "año", Encoding.Latin1);
+        Assert.StartsWith($"{_file} is not valid UTF-8", Assert.Throws<ConfigException>(() => TextInput.ReadFile(_file)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

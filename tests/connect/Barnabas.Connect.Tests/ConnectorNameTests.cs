@@ -55,7 +55,7 @@ public sealed class ConnectorNameTests
     }
 
     [Fact]
-    public void Request_body_is_decoded_from_UTF8_UTF16_and_UTF32()
+    public void Request_body_is_UTF8_unless_it_has_a_byte_order_mark()
     {
         const string Json = "{\"é\":1}";
         Encoding[] encodings =
@@ -67,9 +67,32 @@ public sealed class ConnectorNameTests
             new UTF32Encoding(bigEndian: true, byteOrderMark: true),
         ];
         foreach (var encoding in encodings)
-        {
-            Assert.Equal(Json, Encoding.UTF8.GetString(BodyText.ToUtf8(encoding.GetBytes(Json)).Span));
-            Assert.Equal(Json, Encoding.UTF8.GetString(BodyText.ToUtf8((byte[])[.. encoding.GetPreamble(), .. encoding.GetBytes(Json)]).Span));
-        }
+            Assert.Equal(Json, Read([.. encoding.GetPreamble(), .. encoding.GetBytes(Json)]));
+        Assert.Contains("not valid UTF-8", Assert.Throws<Web.HttpException>(() => Read(Encoding.Latin1.GetBytes(Json))).Message);
+        Assert.Contains("without a byte order mark", Assert.Throws<Web.HttpException>(() => Read(Encoding.Unicode.GetBytes(Json))).Message);
+
+        static string Read(byte[] body) =>
+            new Web.HttpRequest
+            {
+                Method = "POST",
+                Target = "/",
+                Headers = new Dictionary<string, string>(),
+                Remote = IPAddress.Loopback,
+                Body = body,
+            }.ReadText();
+    }
+
+    [Fact]
+    public void Query_parsing_decodes_names_and_values() => Assert.Equal([new("a b", "é+&"), new("c", "")], UrlText.Query("a+b=%C3%A9%2B%26&&c"));
+
+    [Theory]
+    [InlineData("/a%")]
+    [InlineData("/a%4g")]
+    [InlineData("/a%FF")]
+    [InlineData("/a%C3/%A9")]
+    public void An_invalid_escape_is_rejected(string text)
+    {
+        Assert.Throws<Web.HttpException>(() => UrlText.Path(text));
+        Assert.Throws<Web.HttpException>(() => UrlText.Query(text));
     }
 }

@@ -277,12 +277,12 @@ public sealed class HttpSourceTaskTests : IOffsetReader, IAsyncDisposable
     [Theory]
     [InlineData("utf-8", true, "application/json")]
     [InlineData("utf-16", true, "application/json")]
-    [InlineData("utf-16", false, "application/json")]
-    [InlineData("utf-16BE", false, "text/plain")]
+    [InlineData("utf-16", false, "application/json; charset=utf-16")]
+    [InlineData("utf-16BE", false, "text/plain; charset=UTF-16BE")]
     [InlineData("windows-1252", false, "application/json; charset=ISO-8859-1")]
     [InlineData("euc-kr", false, "application/json; charset=\"euc-kr\"")]
     [InlineData("utf-8", false, "application/json; charset=utf8")]
-    public async Task Responses_are_decoded_with_the_declared_or_detected_encoding(string name, bool hasMark, string type)
+    public async Task Responses_are_decoded_with_the_declared_encoding(string name, bool hasMark, string type)
     {
         var encoding = Encoding.GetEncoding(name);
         var text = name == "euc-kr" ? "\"서울\"" : "\"größer\"";
@@ -330,18 +330,14 @@ public sealed class HttpSourceTaskTests : IOffsetReader, IAsyncDisposable
     public async Task A_response_with_invalid_bytes_is_rejected_until_its_encoding_is_configured()
     {
         byte[] body = [(byte)'"', 0xB0, 0xA1, (byte)'"'];
-        Assert.Contains("http.response.encoding", Assert.Throws<DataException>(() => Http.Source.ResponseEncoding.ToUtf8(body, null)).Message);
+        Assert.Contains("http.response.encoding", Assert.Throws<DataException>(() => Http.Source.ResponseText.ToUtf8(body, null)).Message);
         await using var api = await HttpPeer.StartAsync(_ => new(200, "") { Bytes = body, Headers = { ["Content-Type"] = "text/plain; charset=utf-8" } });
         Assert.Equal(["\"가\""], await ReadAsync(api, 1, ("http.response.data.json.pointer", ""), ("http.response.encoding", "CP949")));
     }
 
     [Fact]
-    public async Task An_XML_declaration_selects_the_encoding()
-    {
-        const string Xml = "<?xml version='1.0' encoding='windows-1252'?><a>€</a>";
-        await using var api = await HttpPeer.StartAsync(_ => new(200, "") { Bytes = Encoding.GetEncoding(1252).GetBytes(Xml) });
-        Assert.Equal([Xml], await ReadAsync(api, 1));
-    }
+    public void A_response_in_undeclared_UTF16_is_rejected() =>
+        Assert.Contains("UTF-16", Assert.Throws<DataException>(() => Http.Source.ResponseText.ToUtf8(Encoding.Unicode.GetBytes("text"), null)).Message);
 
     [Theory]
     [InlineData("ETag", "abc", "If-None-Match")]

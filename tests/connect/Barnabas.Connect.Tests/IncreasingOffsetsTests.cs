@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Barnabas.Connect.Http.Source;
 using Barnabas.Tests.Support;
+using Json.Pointer;
 
 namespace Barnabas.Connect.Tests;
 

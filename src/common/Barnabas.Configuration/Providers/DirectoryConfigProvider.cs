@@ -13,7 +13,7 @@ internal sealed class DirectoryConfigProvider(AllowedPaths allowed) : IConfigPro
         try
         {
             var file = Path.Combine(folder, key);
-            return File.Exists(file) ? File.ReadAllText(file) : throw new ConfigException($"{path} has no file {key}.");
+            return File.Exists(file) ? TextInput.ReadFile(file) : throw new ConfigException($"{path} has no file {key}.");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

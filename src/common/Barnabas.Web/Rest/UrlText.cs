@@ -1,23 +1,26 @@
-using System.Globalization;
-using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using System.Web;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Barnabas.Web.Rest;
 
 /// <summary>Decodes URL paths and query strings.</summary>
-internal static class UrlText
+internal static partial class UrlText
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    [GeneratedRegex("%(?![0-9A-Fa-f]{2})")]
+    private static partial Regex StrayPercentSign { get; }
 
     /// <summary>Splits a path and decodes each segment separately, so that any name can be addressed. Ignores a trailing slash.</summary>
     /// <exception cref="HttpException">The path has invalid encoding or an empty segment (400).</exception>
     public static List<string> Path(string path)
     {
-        var parts = path.Split('/');
+        var parts = Validate(path).Split('/');
         var segments = new List<string>();
         for (var i = 1; i < parts.Length; i++)
         {
             if (parts[i].Length > 0)
-                segments.Add(Decode(parts[i]));
+                segments.Add(Uri.UnescapeDataString(parts[i]));
             else if (i < parts.Length - 1)
                 throw new HttpException(400, "Ambiguous URI empty segment");
         }
@@ -30,44 +33,15 @@ internal static class UrlText
     public static List<KeyValuePair<string, string>> Query(string query)
     {
         var pairs = new List<KeyValuePair<string, string>>();
-        foreach (var part in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
-        {
-            var at = part.IndexOf('=', StringComparison.Ordinal);
-            pairs.Add(KeyValuePair.Create(Decode((at < 0 ? part : part[..at]).Replace('+', ' ')), at < 0 ? "" : Decode(part[(at + 1)..].Replace('+', ' '))));
-        }
-
+        foreach (var pair in new QueryStringEnumerable(Validate(query)))
+            pairs.Add(new(pair.DecodeName().ToString(), pair.DecodeValue().ToString()));
         return pairs;
     }
 
-    private static string Decode(string text)
-    {
-        if (!text.Contains('%', StringComparison.Ordinal) && Ascii.IsValid(text))
-            return text;
-        var bytes = new byte[text.Length];
-        var length = 0;
-        for (var i = 0; i < text.Length; i++)
-        {
-            if (text[i] != '%')
-                bytes[length++] = (byte)text[i];
-            else if (
-                byte.TryParse(text.AsSpan(i + 1, Math.Min(2, text.Length - i - 1)), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code)
-                && i + 2 < text.Length
-            )
-            {
-                bytes[length++] = code;
-                i += 2;
-            }
-            else
-                throw new HttpException(400, "A percent sign is not followed by two hexadecimal digits.");
-        }
-
-        try
-        {
-            return Strict.GetString(bytes, 0, length);
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new HttpException(400, "The path or query is not valid UTF-8.");
-        }
-    }
+    // The decoders keep an invalid escape as it is, which would give a name two spellings.
+    private static string Validate(string text) =>
+        !text.Contains('%', StringComparison.Ordinal) ? text
+        : StrayPercentSign.IsMatch(text) ? throw new HttpException(400, "A percent sign is not followed by two hexadecimal digits.")
+        : Utf8.IsValid(HttpUtility.UrlDecodeToBytes(text)) ? text
+        : throw new HttpException(400, "The path or query is not valid UTF-8.");
 }

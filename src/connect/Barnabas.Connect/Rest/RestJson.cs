@@ -39,7 +39,7 @@ internal static class RestJson
     {
         try
         {
-            using var document = JsonDocument.Parse(BodyText.ToUtf8(context.Request.Body), Reading);
+            using var document = JsonDocument.Parse(context.Request.ReadText(), Reading);
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? document.RootElement.Clone()
                 : throw new RestException(400, "The body is not a JSON object.");

@@ -1,6 +1,7 @@
 using System.Text;
 using Barnabas.Configuration;
 using Barnabas.Connect.Converters;
+using Barnabas.Connect.Errors;
 
 namespace Barnabas.Connect.File;
 
@@ -34,12 +35,12 @@ internal sealed class LineText
             : throw new ConfigException(key, name, "must be UTF-16, or have the line terminators of ASCII");
 
     /// <summary>Returns the encoding that a file's byte order mark declares, or this one if its first bytes are not a mark.</summary>
+    /// <exception cref="ConnectException">The file is UTF-32.</exception>
     public LineText For(ReadOnlySpan<byte> head) =>
-        head switch
+        TextInput.FindMarkedEncoding(head) switch
         {
-            [0xEF, 0xBB, 0xBF, ..] => new(StrictText.Utf8, 3),
-            [0xFF, 0xFE, ..] => new(new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true), 2),
-            [0xFE, 0xFF, ..] => new(new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true), 2),
-            _ => this,
+            null => this,
+            UTF32Encoding => throw new ConnectException("The file is UTF-32, which is not supported. Convert it to UTF-8."),
+            var marked => new(marked, marked.Preamble.Length),
         };
 }

@@ -77,7 +77,7 @@ internal static class Requests
     {
         try
         {
-            return JsonDocument.Parse(BodyText.ToUtf8(request.Request.Body), new JsonDocumentOptions { MaxDepth = 32 });
+            return JsonDocument.Parse(request.Request.ReadText(), new JsonDocumentOptions { MaxDepth = 32 });
         }
         catch (JsonException error)
         {

@@ -13,7 +13,7 @@ internal sealed class PermissionsFile(ILookup<string, Grant> grants)
     {
         try
         {
-            return Parse(File.ReadAllLines(path));
+            return Parse(TextInput.ReadFile(path).ReplaceLineEndings("\n").Split('\n'));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {

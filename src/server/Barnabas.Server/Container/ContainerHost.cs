@@ -29,6 +29,13 @@ internal sealed partial record ContainerHost(
     /// <summary>Takes the name of a variable and the shell command in it, and returns the command's output.</summary>
     public Func<string, string, string> RunCommand { get; init; } = ShellCommand.Run;
 
+    /// <summary>Returns the text of a properties file, which may be ISO-8859-1.</summary>
+    public Func<string, string> ReadProperties
+    {
+        get => field ?? ReadFile;
+        init;
+    }
+
     /// <summary>Returns the paths of a directory's subdirectories.</summary>
     public Func<string, IEnumerable<string>> ListDirectories { get; init; } = _ => [];
 
@@ -40,10 +47,11 @@ internal sealed partial record ContainerHost(
             Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""),
             File.Exists(MountTable) ? [.. File.ReadLines(MountTable).Select(line => line.Split(' ')[1].Replace(@"\040", " ", StringComparison.Ordinal))] : [],
             Path.Exists,
-            TextDecoder.ReadFile
+            path => TextInput.ReadFile(path)
         )
         {
             Name = LocalHost.Name,
+            ReadProperties = PropertiesFile.ReadText,
             ListDirectories = Directory.EnumerateDirectories,
         };
 

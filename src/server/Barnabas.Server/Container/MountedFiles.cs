@@ -27,7 +27,7 @@ internal static class MountedFiles
             .Prepend("/mnt/shared/config/server.properties")
             .Concat(OtherPaths)
             .Where(path => host.Exists(path))
-            .GroupBy(host.ReadFile)
+            .GroupBy(host.ReadProperties)
             .Where(links => !links.Any(host.Ignores))
             .Select(links => (Path: links.First(), Properties: PropertiesFile.Parse(links.Key)))
             .Where(file => file.Properties.Count > 0 && !ShippedProperties.IsUnchanged(file.Properties))

@@ -41,7 +41,7 @@ internal static partial class ZooKeeperVariables
         var setup = new ContainerSetup(host, jvm);
         var properties = setup.Properties;
         if (Array.Find(Files, file => host.Exists(file) && !host.Ignores(file)) is { } mounted)
-            Add(host.ReadFile(mounted));
+            Add(host.ReadProperties(mounted));
         Add(setup.Take("ZOO_CFG_EXTRA")?.Replace(' ', '\n') ?? "");
         Copy("clientPort", "ZOOKEEPER_CLIENT_PORT", "ZOO_PORT_NUMBER", "ZOO_PORT");
         Copy("clientPortAddress", "ZOOKEEPER_CLIENT_PORT_ADDRESS");

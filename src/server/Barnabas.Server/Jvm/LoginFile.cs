@@ -65,7 +65,7 @@ internal static class LoginFile
         if (jvm.PathOf(JvmSecurityProperties.LoginConfig) is not { } path)
             return null;
         return File.Exists(path)
-            ? JaasConfig.ParseFile(path, TextDecoder.ReadFile(path), name => jvm[name] ?? BuiltInProperty(name))
+            ? JaasConfig.ParseFile(path, TextInput.ReadFile(path), name => jvm[name] ?? BuiltInProperty(name))
             : throw new HostException($"{path} (No such file or directory), named by {jvm.Find(JvmSecurityProperties.LoginConfig)}");
     }
 

@@ -1,6 +1,8 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Logging;
 using Microsoft.Extensions.Logging;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
 
 namespace Barnabas.Server.Logging;
 
@@ -134,9 +136,13 @@ internal sealed class LogLevels
         {
             read(path);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ConfigException or InvalidOperationException)
         {
             _problems.Add($"The levels in {path} are not applied: {error.Message}");
+        }
+        catch (YamlException error)
+        {
+            _problems.Add($"The levels in {path} are not applied: line {error.Start.Line} is not valid YAML. {error.Message}");
         }
     }
 
@@ -180,19 +186,24 @@ internal sealed class LogLevels
     // Read levels only from Root and Logger entries. A level under an appender is an appender filter.
     private void ReadYaml(string path)
     {
-        var scalars = YamlScalars.Read(TextDecoder.ReadFile(path).ReplaceLineEndings("\n").Split('\n')).ToList();
-        foreach (var level in scalars.Where(scalar => Is(scalar.Key, "level") && scalar.Owner.Count > 0))
+        var yaml = new YamlStream();
+        yaml.Load(new StringReader(TextInput.ReadFile(path)));
+        foreach (var (key, value) in yaml.SelectMany(document => document.AllNodes).OfType<YamlMappingNode>().SelectMany(map => map.Children))
         {
-            if (Is(level.Owner[^1], "Root") || Is(level.Owner[^1], "AsyncRoot"))
-                ApplyLevel(ILoggerLevels.Root, level.Value, path, level.Line);
-            else if (
-                (Is(level.Owner[^1], "Logger") || Is(level.Owner[^1], "AsyncLogger"))
-                && scalars.Find(other => other.Group == level.Group && Is(other.Key, "name")) is { } name
-            )
-                ApplyLevel(name.Value, level.Value, path, level.Line);
+            foreach (var logger in (value is YamlSequenceNode list ? list.Children : [value]).OfType<YamlMappingNode>())
+            {
+                var name =
+                    Is(key, "Root") || Is(key, "AsyncRoot") ? ILoggerLevels.Root
+                    : Is(key, "Logger") || Is(key, "AsyncLogger") ? Find(logger, "name")?.Value
+                    : null;
+                if (name is not null && Find(logger, "level") is { Value: { } level } node)
+                    ApplyLevel(name, level, path, (int)node.Start.Line);
+            }
         }
 
-        static bool Is(string name, string known) => name.Equals(known, StringComparison.OrdinalIgnoreCase);
+        static bool Is(YamlNode key, string known) => known.Equals((key as YamlScalarNode)?.Value, StringComparison.OrdinalIgnoreCase);
+
+        static YamlScalarNode? Find(YamlMappingNode map, string key) => map.Children.FirstOrDefault(pair => Is(pair.Key, key)).Value as YamlScalarNode;
     }
 
     private void ApplyLevel(string name, string level, string path, int line)

@@ -101,6 +101,12 @@ public sealed class LogLevelsTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData("Configuration:\n  Loggers: a: b\n")]
+    [InlineData("Configuration:\n  Loggers: [a\n  Root: {\nb: c\n")]
+    [InlineData("a: &a [*a]\n")]
+    public void Invalid_YAML_is_reported(string text) => Assert.Contains("are not applied", Assert.Single(Yaml(text).Problems), StringComparison.Ordinal);
+
     private LogLevels Yaml(string text) => Load("log4j2.yaml", text);
 
     private LogLevels Properties(string text) => Load("log4j.properties", text);

@@ -90,7 +90,7 @@ public sealed class InputFileTests : IDisposable
         File.WriteAllText(_path, "{\n\"partitions\":[],\n}");
         Assert.StartsWith($"{_path} is not valid JSON, line 3: ", (await DeleteAsync()).Error, StringComparison.Ordinal);
         File.WriteAllText(_path, "{\"partitions\":[{\"topic\":\"a\u00f1o\"}]}", Encoding.Latin1);
-        Assert.Equal($"{_path} is not UTF-8: save it as UTF-8 and try again\n", (await DeleteAsync()).Error);
+        Assert.Equal($"{_path} is not valid UTF-8: save it as UTF-8 and try again\n", (await DeleteAsync()).Error);
     }
 
     private Task<VerbRun> DeleteAsync() => VerbRun.RunAsync("kafka-delete-records", "--bootstrap-server", "localhost:1", "--offset-json-file", _path);

@@ -161,7 +161,7 @@ internal sealed class EntityPoll
             response.Body.Length == 0
                 ? []
                 : _values.Read(
-                    ResponseEncoding.ToUtf8(response.Body, _config.Charset ?? response.Charset),
+                    ResponseText.ToUtf8(response.Body, _config.Charset ?? response.Charset),
                     records => selection = _increasing.Select(records, _offset),
                     out next
                 );

@@ -3,6 +3,7 @@ using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Http.Requests;
+using Json.Pointer;
 
 namespace Barnabas.Connect.Http.Source;
 
@@ -22,10 +23,10 @@ internal sealed class HttpSourceConfig
         .WithValidator(UrlKey, UrlTemplate.Validator)
         .WithValidator("topic.name.pattern", new TopicValidator(pattern => new UrlTemplate(pattern).Fill("a", "", isUrl: false)))
         .WithValidator(EntitiesKey, EntityNames.Validator)
-        .WithValidator("http.response.data.json.pointer", JsonPointer.Validator)
-        .WithValidator(OffsetPointerKey, JsonPointer.Validator)
-        .WithValidator(IdPointersKey, JsonPointer.Validator)
-        .WithValidator(NextPointerKey, JsonPointer.Validator)
+        .WithValidator("http.response.data.json.pointer", new PointerValidator())
+        .WithValidator(OffsetPointerKey, new PointerValidator())
+        .WithValidator(IdPointersKey, new PointerValidator())
+        .WithValidator(NextPointerKey, new PointerValidator())
         .Embed(RequestKeys.Define(maxRetries: "5"));
 
     /// <exception cref="ConfigException">A value is not valid.</exception>
@@ -37,7 +38,7 @@ internal sealed class HttpSourceConfig
         Mode = ModeOf(Values.GetString(OffsetModeKey));
         Data = JsonPointer.Parse(Values.GetString("http.response.data.json.pointer"));
         Offset = JsonPointer.Parse(Values.FindString(OffsetPointerKey) ?? "");
-        Ids = [.. Values.GetList(IdPointersKey).Select(JsonPointer.Parse)];
+        Ids = [.. Values.GetList(IdPointersKey).Select(id => JsonPointer.Parse(id))];
         Next = Values.FindString(NextPointerKey) is { Length: > 0 } next ? JsonPointer.Parse(next) : null;
         SendsOffset = new[] { UrlKey, "http.request.parameters", "http.request.body" }.Any(key => new UrlTemplate(Values.GetString(key)).HasOffset);
         Headers = HeaderLines.Parse("http.request.headers", Values.GetString("http.request.headers"), Values.GetString("http.request.headers.separator"));

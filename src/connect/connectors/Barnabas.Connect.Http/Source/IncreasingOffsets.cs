@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Json.Pointer;
 
 namespace Barnabas.Connect.Http.Source;
 
@@ -121,7 +122,7 @@ internal sealed class IncreasingOffsets(IReadOnlyList<JsonPointer> ids, bool sen
     private string HashOf(Candidate record) =>
         ids.Count == 0
             ? RecordOffset.HashOf(JsonMarshal.GetRawUtf8Value(record.Json))
-            : RecordOffset.HashOf(string.Concat(ids.Select(id => $"{id.Find(record.Json)}").Select(part => $"{part.Length}:{part}")));
+            : RecordOffset.HashOf(string.Concat(ids.Select(id => $"{id.Evaluate(record.Json)}").Select(part => $"{part.Length}:{part}")));
 
     /// <summary>A record of a response.</summary>
     /// <param name="Index">Its position in the response.</param>

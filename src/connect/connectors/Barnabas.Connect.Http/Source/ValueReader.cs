@@ -30,14 +30,14 @@ internal sealed partial class ValueReader(HttpSourceConfig config)
     )
     {
         next = null;
-        if (config.Value == "TEXT" && config.Data.IsWhole && config.Mode is not (OffsetMode.Increasing or OffsetMode.Chaining) && config.Next is null)
+        if (config.Value == "TEXT" && config.Data.SegmentCount == 0 && config.Mode is not (OffsetMode.Increasing or OffsetMode.Chaining) && config.Next is null)
             return [new ExtractedRecord(Schema.String, Encoding.UTF8.GetString(body.Span), null, "")];
         var elements = new List<JsonElement>();
         foreach (var root in Parse(body))
         {
-            if (config.Next?.Find(root) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } page)
+            if (config.Next?.Evaluate(root) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } page)
                 next = page.ToString();
-            var data = config.Data.Find(root) ?? throw new DataException("the response has no value at http.response.data.json.pointer");
+            var data = config.Data.Evaluate(root) ?? throw new DataException("the response has no value at http.response.data.json.pointer");
             if (data.ValueKind == JsonValueKind.Array)
                 elements.AddRange(data.EnumerateArray());
             else if (data.ValueKind != JsonValueKind.Null)
@@ -111,9 +111,9 @@ internal sealed partial class ValueReader(HttpSourceConfig config)
     {
         if (config.Mode is not (OffsetMode.Increasing or OffsetMode.Chaining))
             return null;
-        if (config.Ids.Any(id => id.Find(json) is null or { ValueKind: JsonValueKind.Null }))
+        if (config.Ids.Any(id => id.Evaluate(json) is null or { ValueKind: JsonValueKind.Null }))
             throw new DataException($"a record has no value at one of {HttpSourceConfig.IdPointersKey}");
-        return RecordOffset.ValueOf(config.Offset.Find(json) ?? throw new DataException("a record has no value at http.offset.json.pointer"));
+        return RecordOffset.ValueOf(config.Offset.Evaluate(json) ?? throw new DataException("a record has no value at http.offset.json.pointer"));
     }
 
     // Text truncated in the middle of an emoji contains an unpaired surrogate, which is invalid.

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Unicode;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
@@ -42,7 +43,17 @@ internal sealed class ConsoleProducerVerb(SchemaTool? tool = null) : Verb
         await using (var producer = new ByteProducer(producerOptions, Serializers.Memory, Serializers.Memory, environment))
         {
             var feed = new Feed(context, producer, errors, _all.Topic(options));
-            await feed.RunAsync(reader, encoder, _all.IsSync(options));
+            try
+            {
+                await feed.RunAsync(reader, encoder, _all.IsSync(options));
+            }
+            catch (DecoderFallbackException error)
+            {
+                throw new VerbException(
+                    $"The input is not valid in the encoding of its byte order mark. Reading stopped after {reader.LineNumber} lines.",
+                    error
+                );
+            }
         }
 
         return errors.Count == 0 ? 0 : 1;
@@ -56,7 +67,7 @@ internal sealed class ConsoleProducerVerb(SchemaTool? tool = null) : Verb
         public async Task RunAsync(LineRecordReader reader, SchemaLineEncoder? encoder, bool isSync)
         {
             Prompt();
-            var lines = new LineSplitter(await BomDetectingInput.OpenAsync(context.Input, context.Stop));
+            var lines = new LineSplitter(await MarkedInput.OpenAsync(context.Input, context.Stop));
             var isOpen = true;
             while (isOpen)
             {

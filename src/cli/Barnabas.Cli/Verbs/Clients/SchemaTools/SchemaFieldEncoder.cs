@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Text;
 using System.Text.Json;
 using Barnabas.Cli.Framework;
+using Barnabas.Configuration;
 using Barnabas.SchemaRegistry;
 using Barnabas.SchemaRegistry.Rest;
 using Barnabas.Schemas;
@@ -139,7 +140,7 @@ internal sealed class SchemaFieldEncoder
             throw new VerbException($"Set only one of {_part}.schema, {_part}.schema.file and {_part}.schema.id");
         try
         {
-            text = file is null ? text : File.ReadAllText(file);
+            text = file is null ? text : TextInput.ReadFile(file);
             return text is null ? null : new(text, type) { References = ReadReferences(properties.Text($"{_part}.refs") ?? "[]") };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
+using Barnabas.Configuration;
 using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
@@ -22,7 +23,7 @@ internal abstract class Payloads
         output.WriteLine($"Reading payloads from: {Path.GetFullPath(path)}");
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
             throw new VerbException("File does not exist or empty file provided.");
-        var parts = Regex.Split(TextFile.Read(path), delimiter).ToList();
+        var parts = Regex.Split(TextFile.Read(path, TextInput.Utf8), delimiter).ToList();
         // As in Java's String.split, drop trailing empty parts.
         while (parts.Count > 0 && parts[^1].Length == 0)
             parts.RemoveAt(parts.Count - 1);

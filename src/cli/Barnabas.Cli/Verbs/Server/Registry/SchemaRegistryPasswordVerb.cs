@@ -16,6 +16,8 @@ internal sealed class SchemaRegistryPasswordVerb : Verb
         using var input = new StreamReader(context.Input, Encoding.UTF8, leaveOpen: true);
         if (await input.ReadLineAsync(context.Stop).AsTask().WaitAsync(context.Stop) is not { Length: > 0 } password)
             throw new VerbException("The password is empty. Write it to standard input.");
+        if (password.Contains('\uFFFD', StringComparison.Ordinal))
+            throw new VerbException("The password is not valid UTF-8.");
         var salt = RandomNumberGenerator.GetBytes(StoredPassword.SaltBytes);
         await context.Out.WriteLineAsync(StoredPassword.Hash(Encoding.UTF8.GetBytes(password), salt, StoredPassword.DefaultIterations));
         return 0;

@@ -4,7 +4,7 @@ using Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 
 namespace Barnabas.Cli.Tests.Verbs;
 
-public sealed class BomDetectingInputTests
+public sealed class MarkedInputTests
 {
     private const string Text = "{\"gr\u00fcn\":1}\nzwei \ud83d\ude00\n";
 
@@ -36,13 +36,17 @@ public sealed class BomDetectingInputTests
         Assert.Equal(bytes, await ReadAsync(bytes, 3));
     }
 
+    [Theory]
+    [InlineData("EFBBBF41F10A")]
+    [InlineData("FFFE410000D80A00")]
+    [InlineData("FEFF004100")]
+    public Task Input_that_contradicts_its_mark_is_rejected(string hex) =>
+        Assert.ThrowsAsync<DecoderFallbackException>(() => ReadAsync(Convert.FromHexString(hex), 3));
+
     private static async Task<byte[]> ReadAsync(byte[] bytes, int maxChunkBytes)
     {
         using var output = new MemoryStream();
-        await using var input = await BomDetectingInput.OpenAsync(
-            new ChunkedStream(bytes, new Random(1), maxChunkBytes),
-            TestContext.Current.CancellationToken
-        );
+        await using var input = await MarkedInput.OpenAsync(new ChunkedStream(bytes, new Random(1), maxChunkBytes), TestContext.Current.CancellationToken);
         await input.CopyToAsync(output, TestContext.Current.CancellationToken);
         return output.ToArray();
     }
