@@ -30,14 +30,6 @@ internal static partial class BrokerLogMessages
     [LoggerMessage(2108, LogLevel.Information, "{Note}")]
     public static partial void ConfigurationNote(ILogger logger, string note);
 
-    [LoggerMessage(
-        2119,
-        LogLevel.Warning,
-        "Initializing a new node in the empty directory {LogDir}, but its sibling {Neighbour} contains data. "
-            + "If you meant that directory, stop this node and correct log.dirs"
-    )]
-    public static partial void NeighbourHasData(ILogger logger, string logDir, string neighbour);
-
     [LoggerMessage(2109, LogLevel.Information, "Formatting empty log directories {LogDirs} with cluster id {ClusterId}")]
     public static partial void Formatting(ILogger logger, string logDirs, string clusterId);
 

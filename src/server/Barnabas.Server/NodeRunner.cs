@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Barnabas.Broker.Formation;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Security;
 using Barnabas.Broker.Telemetry;
@@ -39,7 +38,7 @@ internal static class NodeRunner
     /// <param name="status">Shows log loading progress. Null if the node logs to the console.</param>
     /// <param name="warning">A warning about the configuration to log first, or null.</param>
     /// <param name="wrapControllerTransport">Decorates the transport of a dedicated controller. May be null.</param>
-    /// <param name="isLocal">Whether this is a development node, which starts a new cluster after its data directory has been deleted.</param>
+    /// <param name="configFile">The full path of the properties file, if that file alone configures the node.</param>
     public static async Task<int> RunAsync(
         HostContext context,
         BrokerConfig config,
@@ -50,7 +49,7 @@ internal static class NodeRunner
         IStartupProgress? status = null,
         string? warning = null,
         Func<ITransport, ITransport>? wrapControllerTransport = null,
-        bool isLocal = false
+        string? configFile = null
     )
     {
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "log4j");
@@ -76,15 +75,13 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
-            var record = DirectoryRecord.Of(config, context.LogDirectory);
-            if (record?.Check() is { } removed)
+            if (DirectoryRecord.Of(config)?.Check() is { } removed)
                 ServerLogMessages.ConfigurationWarning(logger, removed);
             if (TemporaryDirectories.Describe(config) is { } temporary)
                 ServerLogMessages.ConfigurationWarning(logger, temporary);
-            var previous = record?.FindPreviousCluster(acceptsDeletion: isLocal);
             using var writeback = new WritebackThreads([.. config.LogDirs, config.MetadataLogDir], context.Time, logger);
             using var disk = new NodeDisk(config, new PhysicalDisk { Pacers = writeback.Pacers, CreatesPrivateDirectories = true }, context.Time);
-            await disk.RunAsync(() => RunAsync(context, config, disk, previous, loggers, logger, onStarted, startServices, status, wrapControllerTransport));
+            await disk.RunAsync(() => RunAsync(context, config, disk, configFile, loggers, logger, onStarted, startServices, status, wrapControllerTransport));
             return 0;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
@@ -111,7 +108,7 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
-            DirectoryRecord.Of(config, context.LogDirectory)?.Check();
+            DirectoryRecord.Of(config)?.Check();
             var transport = new SocketTransport(NodeSockets.Of(config));
             if (await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared) is { } remoteStorage)
                 await CheckRemoteStorageAsync(context, config, remoteStorage);
@@ -151,7 +148,6 @@ internal static class NodeRunner
 
     private static void ValidateHostSettings(BrokerConfig config)
     {
-        UnmountedDisks.Check(config);
         new ReachPolicy(config, LocalNetwork.OfProcess.IsImage).CheckRemoteControllers();
         OtlpOptions.Of(config);
     }
@@ -160,7 +156,7 @@ internal static class NodeRunner
         HostContext context,
         BrokerConfig config,
         NodeDisk disk,
-        PreviousCluster? previous,
+        string? configFile,
         NodeLoggerFactory loggers,
         ILogger logger,
         Action<BrokerNode>? onStarted,
@@ -189,7 +185,8 @@ internal static class NodeRunner
         var environment = new NodeEnvironment(transport, disk.Disk, context.Time, random, loggers, status)
         {
             AwaitingPeers = service.NotifySoon,
-            PreviousCluster = previous,
+            RecordDirectory = context.LogDirectory,
+            ConfigFile = configFile,
             Network = LocalNetwork.OfProcess,
         };
         if (config is { IsController: true, IsBroker: false })
@@ -202,7 +199,7 @@ internal static class NodeRunner
                 },
                 context.Stop
             );
-            OnStarted(controller.ClusterId);
+            OnStarted();
             await using var exported = OtlpOptions.Of(config) is { } target ? StartExport(target, controller.ReadMetrics, context.Time, loggers) : null;
             ServerLogMessages.Started(logger, config.NodeId);
             await WaitAsync(context, controller.Failed);
@@ -217,7 +214,7 @@ internal static class NodeRunner
         try
         {
             status?.Clear();
-            OnStarted(node.ClusterId);
+            OnStarted();
             await using var export = OtlpOptions.Of(config) is { } options
                 ? StartExport(options, node.ReadMetrics, context.Time, loggers, node.RefreshMetricsAsync)
                 : null;
@@ -233,9 +230,9 @@ internal static class NodeRunner
                 ServerLogMessages.ShutdownAbandoned(logger, config.NodeId);
         }
 
-        void OnStarted(string clusterId)
+        void OnStarted()
         {
-            if (DirectoryRecord.Of(config, context.LogDirectory)?.Save(clusterId) is { } problem)
+            if (DirectoryRecord.Of(config)?.Save() is { } problem)
                 ServerLogMessages.ConfigurationWarning(logger, problem);
             service.NotifyReady();
         }

@@ -1,5 +1,4 @@
 using Barnabas.Configuration.Brokers;
-using Barnabas.Server.Container;
 using Barnabas.Server.Installing;
 
 namespace Barnabas.Server;
@@ -22,14 +21,6 @@ internal static class TemporaryDirectories
     }
 
     /// <summary>
-    /// Whether the loss of a directory's data is expected. That applies to a directory such as <c>/tmp/kafka-logs</c>, to a deeper one whose whole tree has
-    /// been deleted, and to a container's tmpfs volume.
-    /// </summary>
-    public static bool IsDisposable(string directory) =>
-        (FindTopLevel(directory) is { } top && (top == Resolve(directory) || !Path.Exists(top)))
-        || (ContainerHost.OfImage() is not null && Directory.Exists(directory) && new DriveInfo(directory).DriveFormat == "tmpfs");
-
-    /// <summary>
     /// Returns the entry of a temporary directory that contains a resolved path. Returns null if there is none, or if a volume is mounted in it.
     /// </summary>
     internal static string? FindTopLevel(string path, IEnumerable<string> roots, string[] mounted)
@@ -40,9 +31,9 @@ internal static class TemporaryDirectories
             if (name == ".." || Path.GetPathRoot(root) != Path.GetPathRoot(path))
                 continue;
             var top = name == "." ? root : Path.Combine(root, name);
-            return UnmountedDisks
+            return MountTable
                 .MountPoints(mounted)
-                .Any(point => point != root && UnmountedDisks.Contains(top, point) && UnmountedDisks.Contains(point, path))
+                .Any(point => point != root && MountTable.Contains(top, point) && MountTable.Contains(point, path))
                 ? null
                 : top;
         }
@@ -50,8 +41,8 @@ internal static class TemporaryDirectories
     }
 
     private static string? FindTopLevel(string directory) =>
-        FindTopLevel(Resolve(directory), Roots.Select(Resolve), UnmountedDisks.ReadTable(UnmountedDisks.Mounted) ?? []);
+        FindTopLevel(Resolve(directory), Roots.Select(Resolve), MountTable.Read(MountTable.Mounted) ?? []);
 
     // A failed disk must not keep the node from starting on its other directories.
-    private static string Resolve(string path) => Path.TrimEndingDirectorySeparator(HostState.Try(() => UnmountedDisks.Resolve(path)) ?? path);
+    private static string Resolve(string path) => Path.TrimEndingDirectorySeparator(HostState.Try(() => MountTable.Resolve(path)) ?? path);
 }

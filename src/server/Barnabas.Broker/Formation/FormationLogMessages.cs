@@ -29,24 +29,21 @@ internal static partial class FormationLogMessages
         3405,
         LogLevel.Warning,
         "Node {NodeId} formats empty log directories and lists only itself in controller.quorum.bootstrap.servers, although the cluster has other "
-            + "controllers. If its disk is replaced while they are unreachable, it can create a second cluster (split brain). "
+            + "controllers. If its machine is replaced while they are unreachable, it can create a second cluster (split brain). "
             + "List all controllers in controller.quorum.bootstrap.servers; the others so far are {Controllers}"
     )]
     public static partial void OnlyItselfListed(ILogger logger, int nodeId, string controllers);
 
-    [LoggerMessage(3406, LogLevel.Warning, "Failed to update the membership record {Path}: {Reason}. Set barnabas.membership.dir to a writable directory")]
-    public static partial void MembershipNotStored(ILogger logger, string path, string reason);
+    [LoggerMessage(3406, LogLevel.Warning, "Failed to write {Path}, which keeps the node from formatting an unmounted disk: {Reason}. Set barnabas.membership.dir to a writable directory")]
+    public static partial void RecordNotStored(ILogger logger, string path, string reason);
 
     [LoggerMessage(
         3407,
-        LogLevel.Warning,
+        LogLevel.Error,
         "Controller {LeaderId} of cluster {OtherClusterId} counts this node among its voters, but this node belongs to cluster {ClusterId}. Its requests "
             + "are rejected. If this node was formatted after a disk replacement, it is running a second cluster: stop it and rejoin the first"
     )]
     public static partial void VoterOfOtherCluster(ILogger logger, int leaderId, string otherClusterId, string clusterId);
-
-    [LoggerMessage(3408, LogLevel.Error, "Failed to write {Path}: {Reason}. Do not restart this node on the same log directories")]
-    public static partial void MarkerNotStored(ILogger logger, string path, string reason);
 
     [LoggerMessage(
         3409,

@@ -33,39 +33,30 @@ internal abstract record FormationStep
     /// <summary>Format for an existing cluster.</summary>
     public sealed record Join(string ClusterId) : FormationStep;
 
-    /// <summary>Format for a new cluster.</summary>
+    /// <summary>Format for a new cluster, unless the node has a <see cref="FormatRecord"/>.</summary>
     public sealed record Create : FormationStep;
 
     /// <summary>Query the other controllers again.</summary>
     public sealed record Wait(string Reason) : FormationStep;
-
-    /// <summary>Fail the start.</summary>
-    public sealed record Refuse(string Reason) : FormationStep;
 }
 
 /// <summary>Decides whether a node with empty log directories may format them, and for which cluster. No I/O.</summary>
 /// <param name="NodeId">This node.</param>
 /// <param name="IsStaticVoter">Whether <c>controller.quorum.voters</c> lists this node.</param>
-/// <param name="Membership">The record of the cluster that this node belonged to, or null.</param>
-/// <param name="Previous">The host's record of the node's last start, or null.</param>
-internal sealed record FormationRules(int NodeId, bool IsStaticVoter, MembershipRecord? Membership, PreviousCluster? Previous)
+internal sealed record FormationRules(int NodeId, bool IsStaticVoter)
 {
     /// <param name="configured">The other controllers in the configuration.</param>
-    /// <param name="recorded">The other controllers in <see cref="Membership"/>.</param>
     /// <param name="contact">The most significant request that this node has received, or null.</param>
-    public FormationStep Decide(IReadOnlyList<Peer> configured, IReadOnlyList<Peer> recorded, QuorumContact? contact)
+    public FormationStep Decide(IReadOnlyList<Peer> configured, QuorumContact? contact)
     {
         if (IsStaticVoter)
             return DecideAsStaticVoter(configured, contact);
-        var member = configured.FirstOrDefault(peer => peer.ClusterId is not null) ?? recorded.FirstOrDefault(peer => peer.ClusterId == Membership?.ClusterId);
-        if (member?.ClusterId is { } clusterId)
+        if (configured.FirstOrDefault(peer => peer.ClusterId is not null) is { ClusterId: { } clusterId })
             return new FormationStep.Join(clusterId);
         if (contact is { IsFromLeader: true })
             return new FormationStep.Join(contact.ClusterId);
-        if (configured.Count > 0)
-            return new FormationStep.Wait($"No controller at {Addresses(configured)} has reported a cluster id");
-        return recorded.Count > 0
-            ? new FormationStep.Wait($"No controller at {Addresses(recorded)} has reported this node's cluster. {Membership!.Explain(Previous)}")
+        return configured.Count > 0
+            ? new FormationStep.Wait($"No controller at {Addresses(configured)} has reported a cluster id")
             : CreateUnlessKnown(contact);
     }
 
@@ -90,14 +81,12 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter, Membership
         return formatted is [{ ClusterId: { } clusterId }, ..] ? new FormationStep.Join(clusterId) : CreateUnlessKnown(contact);
     }
 
-    private FormationStep CreateUnlessKnown(QuorumContact? contact) =>
+    private static FormationStep CreateUnlessKnown(QuorumContact? contact) =>
         contact is not null
             ? new FormationStep.Wait(
                 $"Node {contact.NodeId} of cluster {contact.ClusterId} uses this address as a controller, so a new cluster here would be a second one. "
                     + "If this node's disk is not mounted, mount it. To create a new cluster, stop the nodes of the old one and restart this node"
             )
-        : Membership is not null
-            ? new FormationStep.Refuse($"The log directories are empty, and no other controller has the metadata. {Membership.Explain(Previous)}")
         : new FormationStep.Create();
 
     private static string Addresses(IEnumerable<Peer> peers) => string.Join(",", peers.Select(peer => peer.Address));

@@ -43,8 +43,11 @@ internal sealed record NodeEnvironment(
     /// <summary>Called, possibly repeatedly, when the node has passed its local checks and its startup depends on other nodes.</summary>
     public Action? AwaitingPeers { get; init; }
 
-    /// <summary>The cluster to which the node belonged at its last start, if the host knows it. Empty directories then cannot become a new cluster.</summary>
-    public PreviousCluster? PreviousCluster { get; init; }
+    /// <summary>The default directory of the node's <see cref="FormatRecord"/>. Null for a node inside a test process.</summary>
+    public string? RecordDirectory { get; init; }
+
+    /// <summary>The full path of the properties file, if that file alone configures the node. It identifies the node after an edit of log.dirs.</summary>
+    public string? ConfigFile { get; init; }
 
     /// <summary>The machine's network. Null for a node inside a test process, whose listeners serve every peer.</summary>
     public LocalNetwork? Network { get; init; }
@@ -110,12 +113,10 @@ internal sealed class NodeCore
         RequestMetrics = new RequestMetrics(environment.Time);
         RaftTraffic = network.RaftTraffic;
         Tracing = RequestTracing.Create(config, Metadata);
-        SecondClusterGuard = new SecondClusterGuard(config, clusterId, () => isNew && IsAlone(), environment.Disk, environment.Time, Logger);
-        Failed = FirstFailureAsync();
         if (Authorizer is not null)
             quorum.Loader.InstallPublisher(new SubnetAclReporter(Logger));
         if (config.IsController && config.FormatsEmptyDirectories)
-            quorum.Loader.InstallPublisher(new MembershipRecorder(config, clusterId, quorum, environment.Disk, Logger));
+            quorum.Loader.InstallPublisher(new BootstrapServersCheck(config, Logger));
     }
 
     public BrokerConfig Config { get; }
@@ -166,8 +167,6 @@ internal sealed class NodeCore
 
     public RequestTracing? Tracing { get; }
 
-    public SecondClusterGuard SecondClusterGuard { get; }
-
     /// <summary>
     /// The component that maintains this controller's entry in the voter set. Null before <see cref="StartMembership"/> is called, and on a node without the
     /// controller role.
@@ -175,7 +174,7 @@ internal sealed class NodeCore
     public QuorumMembership? Membership { get; private set; }
 
     /// <summary>Completes, with the reason, when the node has to stop.</summary>
-    public Task<Exception> Failed { get; }
+    public Task<Exception> Failed => Quorum.Failed;
 
     /// <summary>Makes the shutdown write the clean shutdown marker. Called once the broker can serve clients, and never on controller-only nodes.</summary>
     public void EnableCleanShutdownMarker(BrokerEpoch epoch) => _cleanShutdownEpoch = epoch;
@@ -254,8 +253,4 @@ internal sealed class NodeCore
         else
             throw new Protocol.KafkaException(Protocol.ErrorCode.UnknownServerError, "The node cannot follow its metadata log", await Quorum.Failed);
     }
-
-    private async Task<Exception> FirstFailureAsync() => await await Task.WhenAny(Quorum.Failed, SecondClusterGuard.Tripped);
-
-    private bool IsAlone() => Quorum.Raft.Describe().VoterNodes.Voters.Keys.Concat(Metadata.Image.Cluster.Brokers.Keys).All(id => id == Config.NodeId);
 }

@@ -22,9 +22,10 @@ internal static class NodeDirectories
             await FormatIfNewAsync(config, directories, environment, logger, cancellation);
             directories = Read(config, disk);
         }
-        var clusterId = VerifyFormatted(config, directories, disk, logger);
+        var clusterId = LogDirChecks.Verify(config, directories, disk, logger);
         foreach (var directory in directories.Where(directory => directory.Properties is { DirectoryId: null }))
             await AddDirectoryIdAsync(directory.Path, isMetadata: directory == directories[0], environment, logger, cancellation);
+        FormatRecord.Of(config, environment)?.Save(clusterId, logger);
         return clusterId;
     }
 
@@ -35,7 +36,7 @@ internal static class NodeDirectories
         if (config.FormatsEmptyDirectories && directories.TrueForAll(directory => directory.IsEmpty))
             return;
         var resumesFormat = config.FormatsEmptyDirectories && WasFormatInterrupted(directories, disk);
-        VerifyFormatted(config, resumesFormat ? directories.FindAll(directory => !directory.IsEmpty) : directories, disk, logger);
+        LogDirChecks.Verify(config, resumesFormat ? directories.FindAll(directory => !directory.IsEmpty) : directories, disk, logger);
     }
 
     private static List<LogDirStatus> ReadAndCheckPaths(BrokerConfig config, IDisk disk)
@@ -45,13 +46,6 @@ internal static class NodeDirectories
         if (directories.Exists(directory => directory.Properties is null))
             LogDirNames.Check(config, name => directories.Exists(directory => directory.Path == FullPath(name) && !directory.IsEmpty));
         return directories;
-    }
-
-    private static string VerifyFormatted(BrokerConfig config, List<LogDirStatus> directories, IDisk disk, ILogger logger)
-    {
-        var clusterId = LogDirChecks.Verify(config, directories, disk, logger);
-        SecondClusterGuard.ThrowIfTripped(config, disk);
-        return clusterId;
     }
 
     /// <returns>The metadata directory, then the others.</returns>
@@ -78,10 +72,8 @@ internal static class NodeDirectories
                 case FormationStep.Join join:
                     Format(config, directories, join.ClusterId, isFirstVoter: false, environment, logger);
                     break;
-                case FormationStep.Create when environment.PreviousCluster is { } previous:
-                    throw new ConfigException(previous.Explain(directories[0].Path));
                 case FormationStep.Create:
-                    LogDirTypoCheck.Check(directories.Select(directory => directory.Path), disk, logger);
+                    FormatRecord.Of(config, environment)?.ThrowIfFormatted();
                     var clusterId = config.GetOptionalString("barnabas.cluster.id") ?? Uuid.Random(environment.Random).ToString();
                     Format(config, directories, clusterId, isFirstVoter: true, environment, logger);
                     break;

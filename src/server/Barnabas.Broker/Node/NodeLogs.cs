@@ -1,5 +1,4 @@
 using Barnabas.Broker.Configuration;
-using Barnabas.Broker.Formation;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata;
@@ -68,24 +67,7 @@ internal static class NodeLogs
     {
         state.EnsureOnline();
         var properties = MetaProperties.Read(services.Disk, state.Path) ?? throw new ConfigException($"No readable meta.properties file found in {state.Path}");
-        return MetadataNode.Open(WithRecordedControllers(config, services.Disk), properties, services, state, network, new Random(random.Next()), loggers);
-    }
-
-    /// <summary>
-    /// Adds the controllers in the node's membership record to its bootstrap servers, so that a node that rejoins with an empty metadata log can find the
-    /// leader.
-    /// </summary>
-    private static BrokerConfig WithRecordedControllers(BrokerConfig config, IDisk disk)
-    {
-        if (
-            config.QuorumVoters.Count > 0
-            || LogDirStatus.HasMetadataLog(disk, Path.GetFullPath(config.MetadataLogDir))
-            || MembershipRecord.Read(config, disk) is not { Controllers.Count: > 0 } record
-            || record.ClusterId != MetaProperties.Read(disk, Path.GetFullPath(config.MetadataLogDir))?.ClusterId
-        )
-            return config;
-        var servers = string.Join(',', config.QuorumBootstrapServers.Union(record.Controllers).Select(MembershipRecord.FormatAddress));
-        return BrokerConfig.Create(new Dictionary<string, string>(config.UnresolvedProperties) { ["controller.quorum.bootstrap.servers"] = servers });
+        return MetadataNode.Open(config, properties, services, state, network, new Random(random.Next()), loggers);
     }
 
     public static LogManagerOptions Options(BrokerConfig config) =>

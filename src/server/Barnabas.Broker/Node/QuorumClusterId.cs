@@ -18,7 +18,7 @@ internal static class QuorumClusterId
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     /// <returns><see cref="FormationStep.Join"/> or <see cref="FormationStep.Create"/>; null if the directories are no longer empty.</returns>
-    /// <exception cref="ConfigException">Formatting would create a second cluster, or contradict <c>barnabas.cluster.id</c>.</exception>
+    /// <exception cref="ConfigException">Formatting would contradict <c>barnabas.cluster.id</c>, or the node advertises the address of another one.</exception>
     public static async Task<FormationStep?> DiscoverAsync(
         BrokerConfig config,
         Func<bool> isStillEmpty,
@@ -28,32 +28,24 @@ internal static class QuorumClusterId
     )
     {
         var others = Others(config);
-        var rules = new FormationRules(
-            config.NodeId,
-            config.IsController && config.QuorumVoters.Count > 0,
-            MembershipRecord.Read(config, environment.Disk),
-            environment.PreviousCluster
-        );
+        var rules = new FormationRules(config.NodeId, config.IsController && config.QuorumVoters.Count > 0);
         var listenTime = ListenTime(config);
         await CheckAdvertisedAddressAsync(config, environment, cancellation);
-        if (others.Count == 0 && rules.Membership is null && listenTime == TimeSpan.Zero)
+        if (others.Count == 0 && listenTime == TimeSpan.Zero)
             return new FormationStep.Create();
 
         var time = environment.Time;
         await using var peers = new PeerProbe(config, environment, logger);
         await using var listener = rules.IsStaticVoter || others.Count == 0 ? await FormationListener.StartAsync(config, environment) : null;
-        List<(string Host, int Port)> recorded = rules is { IsStaticVoter: false, Membership: { } record } ? [.. record.Controllers.Except(others)] : [];
         var (startedAt, nextWarning, logged) = (time.GetTimestamp(), FirstWarning, "");
         while (true)
         {
-            var step = rules.Decide(await peers.QueryAsync(others, cancellation), await peers.QueryAsync(recorded, cancellation), listener?.Contact);
+            var step = rules.Decide(await peers.QueryAsync(others, cancellation), listener?.Contact);
             if (!isStillEmpty())
                 return null;
             var elapsed = time.GetElapsedTime(startedAt);
             switch (step)
             {
-                case FormationStep.Refuse rejection:
-                    throw new ConfigException(rejection.Reason);
                 case FormationStep.Join join when config.GetOptionalString("barnabas.cluster.id") is { } configuredId && configuredId != join.ClusterId:
                     throw new ConfigException(
                         $"barnabas.cluster.id (CLUSTER_ID) is {configuredId}, but the controllers belong to cluster {join.ClusterId}. "

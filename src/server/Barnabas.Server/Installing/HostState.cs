@@ -17,12 +17,12 @@ internal sealed partial class HostState : IHostState
         List("/etc/systemd/system")
             .Where(entry => entry.Path.EndsWith(".mount", StringComparison.Ordinal) && File.Exists(entry.Path))
             .Select(unit => NodeSettings.Find(unit.Path)?["Where"] ?? "")
-            .Concat(UnmountedDisks.MountPoints(UnmountedDisks.ReadTable("/etc/fstab") ?? []))
+            .Concat(MountTable.MountPoints(MountTable.Read("/etc/fstab") ?? []))
             .Where(point => point is ['/', _, ..])
             .Select(Resolve)
-            .Except(UnmountedDisks.MountPoints(File.ReadAllLines("/proc/self/mounts")));
+            .Except(MountTable.MountPoints(File.ReadAllLines("/proc/self/mounts")));
 
-    public string Resolve(string path) => Path.TrimEndingDirectorySeparator(UnmountedDisks.Resolve(Path.GetFullPath(path)));
+    public string Resolve(string path) => Path.TrimEndingDirectorySeparator(MountTable.Resolve(Path.GetFullPath(path)));
 
     public bool IsSame(string path, string other) => Stat(path) is { } first && first.Id == Stat(other)?.Id;
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
@@ -27,7 +28,7 @@ public sealed class EmptyDirectoryTests : IDisposable
     {
         var file = Path.Combine(_root, "server.properties");
         await File.WriteAllTextAsync(file, Properties(Data));
-        var original = await ServeAsync(file, previous: null);
+        var original = await ServeAsync(file);
         Directory.Move(Disk, Disk + "-unmounted");
         Directory.CreateDirectory(Disk);
 
@@ -36,20 +37,20 @@ public sealed class EmptyDirectoryTests : IDisposable
         var record = Assert.Single(Directory.GetFiles(Records, ".log-dirs*"));
         Assert.Equal(1, refused.Status);
         Assert.Contains($"held the data of cluster {original}", refused.Error, StringComparison.Ordinal);
-        Assert.Contains($"delete {record} and restart", refused.Error, StringComparison.Ordinal);
+        Assert.Contains($"run: {RemovalOf(record)}", refused.Error, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(Data, "meta.properties")));
 
         File.Delete(record);
-        var created = await ServeAsync(file, previous: null);
+        var created = await ServeAsync(file);
         Assert.NotEqual(original, created);
 
         Directory.Delete(Disk, recursive: true);
         Assert.Equal(0, (await VerbRun.RunAsync("kafka-storage", "format", "-t", ClusterId, "-c", file)).Status);
-        Assert.Equal(ClusterId, await ServeAsync(file, previous: created));
+        Assert.Equal(ClusterId, await ServeAsync(file));
 
         Directory.Delete(Disk, recursive: true);
         Directory.Move(Disk + "-unmounted", Disk);
-        Assert.Equal(original, await ServeAsync(file, previous: ClusterId));
+        Assert.Equal(original, await ServeAsync(file));
     }
 
     [Fact]
@@ -63,7 +64,7 @@ public sealed class EmptyDirectoryTests : IDisposable
             $"{Properties(Path.Combine(_root, "metadata"))}\n{voters}\nprocess.roles=controller\nlisteners=CONTROLLER://{quorum}"
         );
         await File.WriteAllTextAsync(broker, $"{Properties(Data)}\n{voters}\nprocess.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://localhost:0");
-        Record(Data).Save(ClusterId);
+        WriteRecordOfPreviousRelease();
         await File.AppendAllTextAsync(controller, $"\nbarnabas.cluster.id={ClusterId}");
         using var stop = new CancellationTokenSource();
         Task[] nodes =
@@ -80,40 +81,46 @@ public sealed class EmptyDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_local_node_starts_over_after_its_directory_is_deleted_but_not_on_an_empty_mount_point()
+    public async Task A_mistyped_directory_is_not_formatted_but_another_node_or_moved_data_starts()
     {
-        var record = Record(Data);
-        Assert.Null(record.Save(ClusterId));
-        Assert.NotNull(record.FindPreviousCluster(acceptsDeletion: true));
-        Directory.CreateDirectory(Disk);
-        Assert.NotNull(record.FindPreviousCluster(acceptsDeletion: true));
+        var (file, copy) = (Path.Combine(_root, "server.properties"), Path.Combine(_root, "copy.properties"));
+        await File.WriteAllTextAsync(file, Properties(Data));
+        var original = await ServeAsync(file);
+        await File.WriteAllTextAsync(file, Properties(Data + "-typo"));
 
-        File.WriteAllText(Path.Combine(Disk, "notes.txt"), "");
+        var refused = await VerbRun.RunAsync("kafka-server-start", file);
 
-        Assert.Null(record.FindPreviousCluster(acceptsDeletion: true));
-        Assert.NotNull(record.FindPreviousCluster(acceptsDeletion: false));
-        Directory.CreateDirectory(Data);
-        Assert.NotNull(record.FindPreviousCluster(acceptsDeletion: true));
-    }
+        Assert.Equal(1, refused.Status);
+        Assert.Contains($"this node has its data in {Data}.", refused.Error, StringComparison.Ordinal);
+        Assert.Contains($"run: {RemovalOf(Assert.Single(Directory.GetFiles(Records)))}", refused.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Data + "-typo"));
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("/barnabas")]
-    public void A_node_starts_over_after_its_temporary_directory_is_cleared(string subdirectory)
-    {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no /tmp");
-        var record = Record($"/tmp/{Path.GetFileName(_root)}-deleted{subdirectory}");
-        Assert.Null(record.Save(ClusterId));
-
-        Assert.Null(record.FindPreviousCluster(acceptsDeletion: false));
+        await File.WriteAllTextAsync(copy, Properties(Data + "-2"));
+        Assert.NotEqual(original, await ServeAsync(copy));
+        Assert.NotEqual(original, await ServeAsync(file, "--override", $"log.dirs={Data}-3"));
+        Directory.Move(Data, Data + "-typo");
+        Assert.Equal(original, await ServeAsync(file));
     }
 
     [Fact]
-    public void Another_directory_is_a_first_start()
+    public async Task A_record_of_the_previous_release_prevents_a_new_cluster()
     {
-        Assert.Null(Record(Data).Save(ClusterId));
+        WriteRecordOfPreviousRelease();
 
-        Assert.Null(Record(Data + "-2").FindPreviousCluster(acceptsDeletion: false));
+        var refused = await VerbRun.RunAsync("start", "--port", "0", "--no-console", "--data", Data, "--override", $"barnabas.membership.dir={Records}");
+
+        Assert.Equal(1, refused.Status);
+        Assert.Contains($"held the data of cluster {ClusterId}", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_starts_if_its_record_cannot_be_written()
+    {
+        var file = Path.Combine(_root, "server.properties");
+        await File.WriteAllTextAsync(file, Properties(Data));
+        await File.WriteAllTextAsync(Records, "");
+
+        Assert.NotEmpty(await ServeAsync(file));
     }
 
     [Theory]
@@ -155,19 +162,27 @@ public sealed class EmptyDirectoryTests : IDisposable
             log.dirs={directory}
             """.Replace('\\', '/');
 
-    private DirectoryRecord Record(string directory) => DirectoryRecord.Of(BrokerConfig.Create(PropertiesFile.Parse(Properties(directory))), _root)!;
+    private static string RemovalOf(string path) => OperatingSystem.IsWindows() ? $"del {ShellText.Quote(path, true)}" : $"rm {ShellText.Quote(path)}";
 
-    /// <summary>Runs the node until it has recorded a cluster other than the previous one, and returns that cluster.</summary>
-    private async Task<string> ServeAsync(string file, string? previous)
+    private void WriteRecordOfPreviousRelease()
     {
+        var hash = Data.Aggregate(0u, (sum, letter) => BitOperations.Crc32C(sum, (ushort)letter));
+        Directory.CreateDirectory(Records);
+        File.WriteAllText(Path.Combine(Records, $".log-dirs-{hash:x8}"), $"cluster.id={ClusterId}\nlog.dirs={Data.Replace('\\', '/')}\n");
+    }
+
+    /// <summary>Runs the node until it serves, and returns its cluster.</summary>
+    private static async Task<string> ServeAsync(string file, params string[] overrides)
+    {
+        var address = $"localhost:{FreePorts.Next()}";
+        var text = await File.ReadAllTextAsync(file);
+        await File.WriteAllTextAsync(file, $"{text}\nlisteners=PLAINTEXT://{address},CONTROLLER://localhost:0");
         using var stop = new CancellationTokenSource();
-        var running = VerbRun.RunUntilAsync(["kafka-server-start", file], stop.Token);
-        await Wait.UntilAsync(() => running.IsCompleted || Recorded() != previous);
+        var running = VerbRun.RunUntilAsync(["kafka-server-start", file, .. overrides], stop.Token);
+        var cluster = await VerbRun.RunAsync("kafka-cluster", "cluster-id", "--bootstrap-server", address);
         await stop.CancelAsync();
         var run = await running;
-        Assert.Equal((0, ""), (run.Status, run.Error));
-        return Recorded()!;
-
-        string? Recorded() => Record(Data).FindPreviousCluster(acceptsDeletion: false)?.ClusterId;
+        Assert.Equal((0, "", 0), (run.Status, run.Error, cluster.Status));
+        return cluster.Out.Trim().Split(' ')[^1];
     }
 }

@@ -27,38 +27,6 @@ public sealed class BrokerNodeTests
         Assert.Contains("No readable meta.properties files found", e.Message);
     }
 
-    [Theory]
-    [InlineData("datos", "Datos")]
-    [InlineData("a\uFFFDo", "año")]
-    public async Task Startup_fails_if_the_log_dir_differs_from_an_existing_one_only_in_case_or_encoding(string formatted, string named)
-    {
-        var disk = new MemoryDisk(TimeProvider.System);
-        await using (await TestBroker.StartAsync(On(disk, formatted))) { }
-
-        var e = await Assert.ThrowsAsync<ConfigException>(() => TestBroker.StartAsync(On(disk, named)));
-
-        Assert.Equal($"/data/{named} is not formatted, but /data/{formatted} has data: correct log.dirs, or rename the directory that has data.", e.Message);
-        await using var again = await TestBroker.StartAsync(On(disk, formatted));
-    }
-
-    [Fact]
-    public async Task A_new_node_warns_about_a_similarly_named_directory_with_data()
-    {
-        var disk = new MemoryDisk(TimeProvider.System);
-        var loggers = new RecordingLogger();
-        await using (await TestBroker.StartAsync(On(disk, "kafka-logs"))) { }
-
-        await using (await TestBroker.StartAsync(On(disk, "something-else") with { Loggers = loggers }))
-            Assert.Empty(loggers.Warnings);
-        await using var broker = await TestBroker.StartAsync(On(disk, "kafka-log") with { Loggers = loggers });
-
-        Assert.StartsWith(
-            "Initializing a new node in the empty directory /data/kafka-log, but its sibling /data/kafka-logs contains data",
-            loggers.Warnings.First(),
-            StringComparison.Ordinal
-        );
-    }
-
     [Fact]
     public async Task A_directory_in_use_is_rejected()
     {

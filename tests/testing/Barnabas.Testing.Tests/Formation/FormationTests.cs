@@ -32,7 +32,7 @@ public sealed class FormationTests
     }
 
     [Fact]
-    public void The_first_node_waits_on_an_empty_disk_while_its_cluster_is_down()
+    public void The_first_node_does_not_format_an_empty_disk_while_its_cluster_is_down()
     {
         var (a, b, c) = GrowFromFirstNode();
         b.Kill();
@@ -40,38 +40,22 @@ public sealed class FormationTests
         a.ReplaceDataDisk();
 
         a.Start();
-        _world.Advance(30);
 
+        _world.Until(() => a.Failure is not null);
+        Assert.Contains("list them in controller.quorum.bootstrap.servers", a.Failure!.Message, StringComparison.Ordinal);
         Assert.False(a.IsFormatted);
-        _world.Serve(b, c);
+        a.Configure($"{First},{ControllerOf(2)},{ControllerOf(3)}");
+        _world.Serve(a, b, c);
         _world.Until(() => a.IsVoter);
         Assert.Equal(b.Node!.ClusterId, a.Node!.ClusterId);
     }
 
     [Fact]
-    public void A_node_that_formed_a_duplicate_cluster_fails_on_every_start_once_the_original_cluster_contacts_it()
-    {
-        var (a, b, _) = GrowFromFirstNode();
-        a.ReplaceMachine();
-        _world.Network.CutOff(a.Machine);
-        _world.Serve(a);
-
-        _world.Network.Heal();
-
-        _world.Until(() => a.Failure is not null);
-        a.Start();
-        _world.Until(() => a.Failure is not null);
-        Assert.Contains($"voter of the existing cluster {b.Node!.ClusterId}", a.Failure!.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_node_that_formed_a_duplicate_cluster_only_logs_the_conflict_if_it_restarted_before_being_contacted()
+    public void A_node_that_lost_its_record_and_formed_a_duplicate_cluster_logs_the_conflict()
     {
         var (a, _, _) = GrowFromFirstNode();
         a.ReplaceMachine();
         _world.Network.CutOff(a.Machine);
-        _world.Serve(a);
-        a.Kill();
         _world.Serve(a);
 
         _world.Network.Heal();
@@ -81,17 +65,25 @@ public sealed class FormationTests
         Assert.NotNull(a.Node);
     }
 
-    [Fact]
-    public void A_single_node_starts_again_after_its_data_is_deleted()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Nodes_whose_disks_are_all_empty_create_a_cluster_only_without_their_records(int count)
     {
-        var a = _world.Add(1, First);
-        _world.Serve(a);
-        var before = a.Node!.ClusterId;
-        a.ReplaceDataDisk();
+        var hosts = Enumerable.Range(1, count).Select(id => _world.Add(id, count == 1 ? First : Static)).ToList();
+        _world.Serve([.. hosts]);
+        var before = hosts[0].Node!.ClusterId;
+        hosts.ForEach(host => host.ReplaceDataDisk());
 
-        _world.Serve(a);
+        hosts.ForEach(host => host.Start());
 
-        Assert.NotEqual(before, a.Node!.ClusterId);
+        _world.Until(() => hosts[0].Failure is not null);
+        _world.Advance(10);
+        Assert.Contains($"held the data of cluster {before}", hosts[0].Failure!.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(hosts, host => host.IsFormatted);
+        hosts.ForEach(host => host.ReplaceMachine());
+        _world.Serve([.. hosts]);
+        Assert.NotEqual(before, hosts[0].Node!.ClusterId);
     }
 
     [Fact]

@@ -164,7 +164,7 @@ internal sealed class FormationWorld
             Disk.DeleteDirectory("/data");
         }
 
-        /// <summary>Also loses the membership record, as a container does.</summary>
+        /// <summary>Also loses the record of its formatting, as a container does.</summary>
         public void ReplaceMachine()
         {
             ReplaceDataDisk();

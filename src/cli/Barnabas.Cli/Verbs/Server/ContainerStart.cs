@@ -106,9 +106,8 @@ internal static class ContainerStart
         };
 
     /// <summary>Derives a broker's listeners and data directory.</summary>
-    public static void CompleteBroker(VerbContext context, ContainerSetup setup, Dictionary<string, string> defaults, string host, int port)
+    public static void CompleteBroker(ContainerSetup setup, Dictionary<string, string> defaults, string host, int port)
     {
-        defaults["barnabas.membership.dir"] = context.LogDirectory;
         ContainerListeners.Apply(setup, defaults, host, port);
         if (ContainerVolumes.Apply(setup.Properties, defaults["log.dirs"], setup.Host) is { } warning)
             setup.Warnings.Add(warning);

@@ -50,7 +50,7 @@ internal sealed class InstallerVerb : Verb
         void RecordStart(DirectoryRecord record)
         {
             record.Check();
-            Warn(record.Save(clusterId: null));
+            Warn(record.Save());
         }
 
         void Warn(string? warning) => context.Error.Write(warning is null ? "" : warning + "\n");

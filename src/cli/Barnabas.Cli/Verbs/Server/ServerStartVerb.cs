@@ -39,8 +39,6 @@ internal sealed class ServerStartVerb : Verb
             throw new VerbException($"{file} is empty: a node needs at least process.roles, node.id and listeners");
         ContainerSettings.CheckFileCommand(ContainerHost.OfImage(), "KAFKA_", properties);
         properties = StateDirectory.OfProcess.ExpandNode(properties);
-        if (properties.ContainsKey("barnabas.format.empty.directories"))
-            properties.TryAdd("barnabas.membership.dir", context.LogDirectory);
         BrokerConfig config;
         string? warning;
         try
@@ -58,6 +56,8 @@ internal sealed class ServerStartVerb : Verb
         }
         if (config is { IsZooKeeperEra: true, IsController: false })
             await new ZooKeeperProbe(new SocketTransport(), context.Time, context.Out).CheckAsync(config, clusterId: null, context.Stop);
-        return await NodeRunner.RunAsync(context, config, file, LogConsole.OfServer(context), warning: warning);
+        // With overrides, one file can configure several nodes.
+        var configFile = serverArguments.Count == 1 ? Path.GetFullPath(file) : null;
+        return await NodeRunner.RunAsync(context, config, file, LogConsole.OfServer(context), warning: warning, configFile: configFile);
     }
 }

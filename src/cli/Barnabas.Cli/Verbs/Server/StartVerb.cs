@@ -135,7 +135,7 @@ internal sealed class StartVerb : Verb
         {
             var isBroker = role is ContainerRole.Broker or ContainerRole.Unspecified;
             if (isBroker)
-                ContainerStart.CompleteBroker(context, setup, defaults, hostName, options.IntOf(port));
+                ContainerStart.CompleteBroker(setup, defaults, hostName, options.IntOf(port));
             if (options.Has(printConfig))
             {
                 ContainerStart.Print(context, setup, isBroker ? defaults : null);
@@ -158,8 +158,7 @@ internal sealed class StartVerb : Verb
             node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart + registryPart + proxyPart),
             StartOthersAsync,
             setup is null ? new StatusLine(context) : null,
-            warning,
-            isLocal: setup is null
+            warning
         );
 
         // The node keeps serving clients even if these services fail to start.
