@@ -71,8 +71,6 @@ add_assemblies() { # add_assemblies LIBEXEC
   build publish src/cli/Barnabas.Cli -r linux-x64 --self-contained false -p:UseAppHost=false -o "$work/managed"
   rm "$work"/managed/*.pdb
   cp "$work"/managed/* "$1/"
-  # Plugin projects from the template of 0.2.0 reference this file. At run time, the framework provides it.
-  cp "$(find "$(dirname "$(readlink -f "$(command -v dotnet)")")/shared/Microsoft.NETCore.App" -name Microsoft.Extensions.Logging.Abstractions.dll | sort -V | tail -n 1)" "$1/"
   # NuGet extracts files with mode 0744.
   find "$1" -type f -exec chmod 644 {} +
   strip --strip-unneeded --remove-section=.comment "$1"/*.so

@@ -145,8 +145,6 @@ if [ -z "$requested_archive" ] && is_earlier_release "$release" && [ -h "$INSTAL
   release=$(readlink -f "$INSTALL_DIR")
   echo "Keeping the active release, $release. To return to an earlier one, pass its archive."
 fi
-# The scripts of version 0.1.0 contain their own safety rules, and its program has none.
-[ ! -e "$release/deploy/ansible/host/check-storage.sh" ] || exec bash "$release/deploy/ansible/install_kafka.sh" "$@"
 if [ -e "$config" ]; then
   check_existing_config
 else

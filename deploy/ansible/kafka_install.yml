@@ -166,10 +166,7 @@
       when: ansible_check_mode
     # If the node is running, a changed configuration stays staged until its restart.
     - name: Set up the service user, the systemd unit, the file limits and the PATH
-      # The setup.sh of version 0.1.0 does not install its scripts.
-      ansible.builtin.shell: >-
-        bash {{ release_scripts | quote }}/setup.sh {{ folder.path | quote }} {{ staged_config }} &&
-        install -C -D -t {{ scripts }} {{ release_scripts | quote }}/*
+      ansible.builtin.command: bash {{ release_scripts | quote }}/setup.sh {{ folder.path | quote }} {{ staged_config }}
       environment: "{{ host_settings }}"
       register: host_setup
       changed_when: "'changed:' in host_setup.stdout"

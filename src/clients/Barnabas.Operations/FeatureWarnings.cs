@@ -21,7 +21,7 @@ internal static class FeatureWarnings
         var finalized = (await admin.DescribeFeaturesAsync(cancellationToken: stop)).Finalized;
         List<string> warnings = [];
         if (levelsOf44.All(feature => finalized.GetValueOrDefault(feature.Name).Highest < feature.Level))
-            warnings.Add("After this upgrade, Apache Kafka 4.3 and Barnabas 0.2.0 cannot join the cluster or open its directories, even after a downgrade.");
+            warnings.Add("After this upgrade, Apache Kafka 4.3 cannot join the cluster or open its directories, even after a downgrade.");
         var subnets = AclSubnet.MinimumVersion.Level;
         if (
             finalized.GetValueOrDefault(MetadataVersion.FeatureName).Highest < subnets

@@ -4,7 +4,7 @@ using Barnabas.Protocol.Features;
 
 namespace Barnabas.Operations;
 
-/// <summary>Checks ACLs for subnets before they are sent, because Apache Kafka 4.3 and Barnabas 0.2.0 store them without enforcing them.</summary>
+/// <summary>Checks ACLs for subnets before they are sent, because Apache Kafka 4.3 stores them without enforcing them.</summary>
 internal static class SubnetAcls
 {
     /// <summary>The metadata.version from which a cluster enforces rules for subnets.</summary>

@@ -1,4 +1,3 @@
-using Barnabas.Broker.Security;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Security;
@@ -12,16 +11,14 @@ namespace Barnabas.Server;
 /// </summary>
 internal static class NodeConfiguration
 {
-    /// <summary>The setting that allows a secured cluster to use controllers without authentication.</summary>
-    public const string AllowUnsecuredController = ReachPolicy.AllowUnsecuredController;
-
     private const string ProtocolMap = "listener.security.protocol.map";
 
     /// <param name="configured">The properties that the user set.</param>
     /// <param name="defaults">The properties that the command supplies if the user did not set them.</param>
     /// <param name="jvm">The JVM options, which name the JAAS file.</param>
+    /// <param name="replacesOpenZooKeeper">Whether the node's controller replaces a ZooKeeper service that is known to accept unauthenticated clients.</param>
     /// <exception cref="ConfigException">The configuration is invalid, or a security setting would have no effect.</exception>
-    public static BrokerConfig Create(IReadOnlyDictionary<string, string> configured, IReadOnlyDictionary<string, string> defaults, JvmOptions jvm)
+    public static BrokerConfig Create(IReadOnlyDictionary<string, string> configured, IReadOnlyDictionary<string, string> defaults, JvmOptions jvm, bool replacesOpenZooKeeper = false)
     {
         var properties = new Dictionary<string, string>(defaults, StringComparer.Ordinal);
         foreach (var (key, value) in configured)
@@ -36,7 +33,7 @@ internal static class NodeConfiguration
         if (defaults.ContainsKey("listeners") && !configured.ContainsKey("listeners"))
             CheckDefaultListeners(config, logins);
         if (HasDerivedController(config, configured, defaults) && SecuritySettingOf(config, logins) is { } setting)
-            ProtectController(properties, config, setting);
+            ProtectController(properties, config, setting, replacesOpenZooKeeper);
         if (logins is not null)
             LoginFile.ApplyToNode(properties, config, logins);
         return properties.Count == count ? config : BrokerConfig.Create(properties);
@@ -44,7 +41,7 @@ internal static class NodeConfiguration
 
     /// <summary>Whether the node's security settings forbid a PLAINTEXT controller listener that Barnabas configured automatically.</summary>
     public static bool RejectsUnsecuredController(BrokerConfig config, JvmOptions jvm) =>
-        !config.GetBoolean(AllowUnsecuredController) && SecuritySettingOf(config, LoginFile.Read(jvm)) is not null;
+        SecuritySettingOf(config, LoginFile.Read(jvm)) is not null;
 
     private static void CheckDefaultListeners(BrokerConfig config, IReadOnlyDictionary<string, IReadOnlyList<JaasEntry>>? logins)
     {
@@ -103,23 +100,20 @@ internal static class NodeConfiguration
         ) ?? (logins?.ContainsKey("Client") == true ? "the JAAS section Client (SASL to ZooKeeper)" : null);
     }
 
-    private static void ProtectController(Dictionary<string, string> properties, BrokerConfig config, string setting)
+    private static void ProtectController(Dictionary<string, string> properties, BrokerConfig config, string setting, bool replacesOpenZooKeeper)
     {
         var name = config.ControllerListenerNames[0];
-        if (config.GetBoolean(AllowUnsecuredController))
-            return;
         if (config.IsOnlyController)
         {
             // The broker calls its own controller in process. A protocol that the user mapped to a listed listener is the user's choice.
             if (config.IsZooKeeperEra || IsPlaintext(config.ControllerListeners[0]))
                 properties.TryAdd(BrokerConfig.ControllerListenerEnable, "false");
         }
-        else if (config.ListenerSecurityProtocolMap[name] == SecurityProtocol.Plaintext)
+        else if (!replacesOpenZooKeeper && config.ListenerSecurityProtocolMap[name] == SecurityProtocol.Plaintext)
         {
             throw new ConfigException(
                 $"This node is secured by {setting}, but its controller listener {name} would default to PLAINTEXT, where any client can change ACLs "
-                    + $"and credentials. Run controllers with process.roles=controller and an authorizer, and map {name} to SSL or SASL_SSL in {ProtocolMap}; "
-                    + $"or set {AllowUnsecuredController}=true to accept unauthenticated controllers"
+                    + $"and credentials. Run controllers with process.roles=controller and an authorizer, and map {name} to SSL or SASL_SSL in {ProtocolMap}"
             );
         }
     }

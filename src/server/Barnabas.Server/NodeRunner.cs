@@ -170,10 +170,8 @@ internal static class NodeRunner
         ProcessThreading.DisableInlineCompletions();
         ProcessThreading.ReservePoolThreads();
         using var outOfMemory = OutOfMemoryReporter.Install(LogFileOf(context), context.Time, logger);
-        (config, var sockets, var note) = await NodeAddresses.ResolveAsync(config, new PhysicalDisk(), context.Stop);
-        if (note is not null)
-            ServerLogMessages.AddressRules(logger, note);
-        var transport = new SocketTransport(sockets);
+        config = await NodeSockets.WithHostNameAsync(config, context.Stop);
+        var transport = new SocketTransport(NodeSockets.Of(config));
         if (config is { IsZooKeeperEra: true, IsController: false })
         {
             var isNew = LogDirStatus.Read(new PhysicalDisk(), Path.GetFullPath(config.MetadataLogDir)).IsEmpty;

@@ -47,7 +47,4 @@ internal static partial class ServerLogMessages
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The REST Proxy failed to start: {Reason} The node continues without it.")]
     public static partial void ProxyNotStarted(ILogger logger, string reason);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "{Note}")]
-    public static partial void AddressRules(ILogger logger, string note);
 }

@@ -119,14 +119,10 @@ internal sealed class TieredBucket(RemoteStorageOptions options, Func<string, st
             _ => throw options.Invalid(EncryptionKey, "it must be AES256, aws:kms or aws:kms:dsse"),
         };
 
-    // Version 0.2.0 started with any value, so an invalid one is only reported.
-    private int ReadPartSize()
-    {
-        if (int.TryParse(options.Setting(PartSizeKey), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes >= S3Options.MinPartBytes)
-            return bytes;
-        options.MarkIneffective(PartSizeKey);
-        return S3Options.DefaultPartBytes;
-    }
+    private int ReadPartSize() =>
+        options.Setting(PartSizeKey) is not { } text ? S3Options.DefaultPartBytes
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes >= S3Options.MinPartBytes ? bytes
+        : throw options.Invalid(PartSizeKey, $"it must be a number of bytes from {S3Options.MinPartBytes} to {int.MaxValue}");
 
     // The messages omit the value, because a URL can contain a password.
     private string? ReadEndpoint() =>

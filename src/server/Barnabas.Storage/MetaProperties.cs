@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 using Barnabas.Protocol;
 
 namespace Barnabas.Storage;
@@ -13,7 +12,7 @@ namespace Barnabas.Storage;
 /// <param name="ClusterId">The cluster the directory belongs to.</param>
 /// <param name="NodeId">The id of the node that owns the directory, or null if the file has none.</param>
 /// <param name="DirectoryId">The directory id, or null if the file has none.</param>
-public sealed partial record MetaProperties(int Version, string? ClusterId, int? NodeId, Uuid? DirectoryId)
+public sealed record MetaProperties(int Version, string? ClusterId, int? NodeId, Uuid? DirectoryId)
 {
     private const string Comment = "#Formatted by Barnabas";
 
@@ -74,8 +73,7 @@ public sealed partial record MetaProperties(int Version, string? ClusterId, int?
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentNullException.ThrowIfNull(time);
         var path = Path.Combine(logDirectory, LogFileNames.MetaProperties);
-        var isFirstRelease = IsFromFirstRelease(disk, logDirectory);
-        var text = new StringBuilder(isFirstRelease ? "#\n#" : Comment + "\n#");
+        var text = new StringBuilder(Comment + "\n#");
         text.Append(time.GetUtcNow().ToString("ddd MMM dd HH:mm:ss 'UTC' yyyy", CultureInfo.InvariantCulture)).Append('\n');
         if (ClusterId is not null)
             text.Append("cluster.id=").Append(ClusterId).Append('\n');
@@ -86,20 +84,4 @@ public sealed partial record MetaProperties(int Version, string? ClusterId, int?
         text.Append("version=").Append(Version.ToString(CultureInfo.InvariantCulture)).Append('\n');
         disk.WriteAtomically(path, text.ToString());
     }
-
-    /// <summary>
-    /// Whether version 0.1.0 may have formatted a directory. Later versions write a comment, and Apache Kafka's file differs unless it was written on Java 18
-    /// or later in the UTC time zone.
-    /// </summary>
-    internal static bool IsFromFirstRelease(IDisk disk, string logDirectory) =>
-        Path.Combine(logDirectory, LogFileNames.MetaProperties) is var path && disk.FileExists(path) && FirstReleaseLayout().IsMatch(disk.ReadAllText(path));
-
-    /// <summary>Whether a version after 0.1.0 formatted a directory.</summary>
-    internal static bool IsFromLaterRelease(IDisk disk, string logDirectory) =>
-        Path.Combine(logDirectory, LogFileNames.MetaProperties) is var path
-        && disk.FileExists(path)
-        && disk.ReadAllText(path).StartsWith(Comment, StringComparison.Ordinal);
-
-    [GeneratedRegex(@"\A#\r?\n#.* UTC .*\ncluster\.id=")]
-    private static partial Regex FirstReleaseLayout();
 }

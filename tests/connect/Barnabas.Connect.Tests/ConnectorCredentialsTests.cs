@@ -7,10 +7,9 @@ using Barnabas.Tests.Support;
 
 namespace Barnabas.Connect.Tests;
 
-/// <summary>The clients of connectors use the worker's credentials only if the operator opts in.</summary>
+/// <summary>The clients of connectors never use the worker's own credentials.</summary>
 public sealed class ConnectorCredentialsTests : IDisposable
 {
-    private const string Inherit = "barnabas.connector.inherit.worker.credentials";
     private const string Module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     private const string WorkerLogin = Module + " username=\"worker\" password=\"worker-secret\";";
     private const string TeamLogin = Module + " username=\"team\" password=\"team-secret\";";
@@ -29,27 +28,17 @@ public sealed class ConnectorCredentialsTests : IDisposable
 
     public void Dispose() => _secrets.Dispose();
 
-    [Theory]
-    [InlineData(false, null, null, false)]
-    [InlineData(true, null, null, true)]
-    [InlineData(true, "bootstrap.servers", "kafka:9092", true)]
-    [InlineData(true, "bootstrap.servers", "other:9092", false)]
-    [InlineData(true, "sasl.oauthbearer.token.endpoint.url", "https://other/token", false)]
-    public void Credentials_are_inherited_only_with_the_opt_in_and_for_the_worker_cluster(bool optIn, string? setting, string? value, bool inherits)
+    [Fact]
+    public void The_credentials_of_the_worker_are_not_inherited()
     {
         foreach (var (prefix, _) in WorkerConfig.Clients)
         {
-            var connector = setting is null ? [] : new Dictionary<string, string> { [$"{prefix}override.{setting}"] = value! };
+            var settings = Settings().For(prefix, new Dictionary<string, string>());
 
-            var settings = Settings((Inherit, optIn ? "true" : "false")).For(prefix, connector);
-
-            Assert.All(Credentials.Keys, name => Assert.Equal(inherits, settings.Values.ContainsKey(name)));
+            Assert.Empty(Credentials.Keys.Intersect(settings.Values.Keys));
             Assert.Equal(("SASL_SSL", "trusted"), (settings.Values["security.protocol"], settings.Values["ssl.truststore.location"]));
-            if (inherits)
-                continue;
             var error = Assert.Throws<ConnectException>(settings.RequireLogin);
             Assert.Contains(prefix + "sasl.jaas.config", error.Message, StringComparison.Ordinal);
-            Assert.Contains(Inherit, error.Message, StringComparison.Ordinal);
         }
     }
 
@@ -94,10 +83,8 @@ public sealed class ConnectorCredentialsTests : IDisposable
         Assert.DoesNotContain("config.providers", values.Keys);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Connectors_on_a_SASL_cluster_need_their_own_login_or_the_opt_in(bool optIn)
+    [Fact]
+    public async Task Connectors_on_a_SASL_cluster_need_their_own_login()
     {
         var address = $"127.0.0.1:{FreePorts.Next()}";
         await using var broker = await TestBroker.StartAsync(
@@ -122,7 +109,6 @@ public sealed class ConnectorCredentialsTests : IDisposable
                 ["security.protocol"] = "SASL_PLAINTEXT",
                 ["sasl.mechanism"] = "PLAIN",
                 ["sasl.jaas.config"] = WorkerLogin,
-                [Inherit] = optIn ? "true" : "false",
             }
         );
         using var script = new Script();
@@ -147,14 +133,14 @@ public sealed class ConnectorCredentialsTests : IDisposable
 
         foreach (var (name, missing, _) in connectors)
         {
-            if (optIn || missing is null)
+            if (missing is null)
                 await worker.AwaitStateAsync(name, "RUNNING");
             else
                 await worker.AwaitFailureAsync(name, $"Set {missing}.sasl.jaas.config in the worker configuration");
         }
 
         Assert.Equal(HttpStatusCode.OK, (await worker.GetAsync("/connectors/own-sink/offsets")).Status);
-        Assert.Equal(optIn ? HttpStatusCode.OK : HttpStatusCode.InternalServerError, (await worker.GetAsync("/connectors/sink/offsets")).Status);
+        Assert.Equal(HttpStatusCode.InternalServerError, (await worker.GetAsync("/connectors/sink/offsets")).Status);
     }
 
     [Theory]

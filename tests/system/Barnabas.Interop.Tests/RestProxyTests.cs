@@ -44,8 +44,7 @@ public sealed partial class RestProxyTests : IDisposable
     {
         using var node = StartNode(
             "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "--override=super.users=User:ANONYMOUS",
-            "--override=barnabas.console.use.node.credentials=true"
+            "--override=super.users=User:ANONYMOUS"
         );
         await node.WaitForAsync(line => line.StartsWith("  ingest", StringComparison.Ordinal));
 

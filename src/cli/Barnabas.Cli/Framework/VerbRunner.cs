@@ -56,7 +56,7 @@ internal static class VerbRunner
             );
         // These commands open no connection that the options could protect, and a node must remain stoppable.
         if (entry.Name is not ("stop" or "server-stop" or "zookeeper-server-stop" or "completion" or "dump-log" or "metadata-shell" or "storage"))
-            JvmSecurityProperties.Check(JvmOptions.Current, Environment.GetEnvironmentVariable(JvmSecurityProperties.IgnoreVariable));
+            JvmSecurityProperties.Check(JvmOptions.Current);
         var rest = arguments.Skip(1).ToList();
         var connectionFile = entry.IsClientTool ? context.ConnectionFilePath : null;
         entry = ExtraCommands.Take(ExtraCommands.Of(entry, arguments[0]), rest) ?? entry;

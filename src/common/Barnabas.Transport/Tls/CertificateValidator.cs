@@ -146,7 +146,7 @@ public sealed class CertificateValidator
     }
 
     private byte[][] BuildPath(X509Certificate certificate, X509Certificate2Collection sent, Oid use) =>
-        TrustCheck.BuildPath(certificate, sent, _trusted.Value, use, _time.GetUtcNow(), _properties.AllowsWeakCertificates);
+        TrustCheck.BuildPath(certificate, sent, _trusted.Value, use, _time.GetUtcNow());
 
     private sealed record PendingCheck(RevocationChecker Checker, byte[][] Path);
 }

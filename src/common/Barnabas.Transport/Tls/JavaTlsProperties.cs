@@ -3,8 +3,6 @@ namespace Barnabas.Transport.Tls;
 /// <summary>The JVM system properties that affect TLS. Holds a password, so it does not override ToString.</summary>
 internal sealed class JavaTlsProperties(Func<string, string?> get)
 {
-    public const string AllowWeakCertificates = "barnabas.ssl.allow.weak.certificates";
-
     private const string CheckRevocation = "com.sun.net.ssl.checkRevocation";
     private const string EnableCrlDp = "com.sun.security.enableCRLDP";
 
@@ -14,9 +12,6 @@ internal sealed class JavaTlsProperties(Func<string, string?> get)
     /// <summary>The trust store to use when none is configured; empty for the system's CA certificates.</summary>
     public StoreSettings DefaultTrustStore =>
         new(Text("javax.net.ssl.trustStoreType") ?? "JKS", Text("javax.net.ssl.trustStore"), Text("javax.net.ssl.trustStorePassword"), null, null, null);
-
-    /// <summary>Whether peer certificates that violate Java's default constraints are accepted.</summary>
-    public bool AllowsWeakCertificates => IsTrue(AllowWeakCertificates);
 
     /// <summary>Whether peer certificates are checked against the CRLs that they name.</summary>
     /// <exception cref="TlsException">Revocation checks are enabled without a source of revocation data.</exception>

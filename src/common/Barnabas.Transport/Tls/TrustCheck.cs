@@ -24,15 +24,13 @@ internal static class TrustCheck
     /// <param name="trusted">The trust anchors; null for the system's.</param>
     /// <param name="use">The extended key usage that the certificate must allow.</param>
     /// <param name="now">The time of validation.</param>
-    /// <param name="allowsWeak">Whether weak keys and signatures, and a key usage without digitalSignature, are accepted.</param>
     /// <exception cref="CertificateRejectedException">There is no valid path.</exception>
     public static byte[][] BuildPath(
         X509Certificate certificate,
         X509Certificate2Collection sent,
         X509Certificate2Collection? trusted,
         Oid use,
-        DateTimeOffset now,
-        bool allowsWeak
+        DateTimeOffset now
     )
     {
         using var leaf = X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
@@ -53,8 +51,8 @@ internal static class TrustCheck
         var isPinned = trusted is not null && path.Count == 1;
         if (!isPinned && !CertificateConstraints.Allows(leaf, use))
             throw new CertificateRejectedException($"the certificate {Describe(leaf)} is not trusted ({X509ChainStatusFlags.NotValidForUsage})");
-        if (!isPinned && !allowsWeak && CertificateConstraints.FindWeakness(path) is { } weakness)
-            throw new CertificateRejectedException($"{weakness}; replace it, or set -D{JavaTlsProperties.AllowWeakCertificates}=true in KAFKA_OPTS");
+        if (!isPinned && CertificateConstraints.FindWeakness(path) is { } weakness)
+            throw new CertificateRejectedException($"{weakness}; replace it");
         return [.. path.Select(element => element.RawData)];
     }
 

@@ -7,14 +7,11 @@ namespace Barnabas.Connect.Worker;
 
 /// <summary>
 /// Decides the settings of a connector's Kafka clients. In ascending precedence: defaults, the worker's unprefixed settings, the
-/// worker's settings with the client's prefix, and the connector's overrides. The worker's own credentials are left out
-/// unless the operator opts in. The security protocol and the trust store are always inherited, so TLS is never dropped. Immutable.
+/// worker's settings with the client's prefix, and the connector's overrides. The worker's own credentials are left out.
+/// The security protocol and the trust store are always inherited, so TLS is never dropped. Immutable.
 /// </summary>
 internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverridePolicy policy)
 {
-    /// <summary>The worker setting that lets connectors use the worker's credentials.</summary>
-    public const string InheritKey = "barnabas.connector.inherit.worker.credentials";
-
     public const string Producer = "producer.";
     public const string Consumer = "consumer.";
     public const string Admin = "admin.";
@@ -64,12 +61,11 @@ internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverrid
         var redirect = DestinationKeys.FirstOrDefault(key =>
             overrides.TryGetValue(key, out var value) && value.Trim() != (prefixed.GetValueOrDefault(key) ?? inherited.GetValueOrDefault(key))?.Trim()
         );
-        var inherits = redirect is null && worker.Values.GetBoolean(InheritKey);
         if (redirect is not null && prefixed.GetValueOrDefault(JaasKey) == inherited.GetValueOrDefault(JaasKey))
             prefixed.Remove(JaasKey);
 
         var settings = new Dictionary<string, string>(defaults ?? []);
-        foreach (var (name, value) in inherited.Where(pair => (inherits || !IsCredential(pair.Key)) && !WorkerConfig.IsWorkerOnly(pair.Key)))
+        foreach (var (name, value) in inherited.Where(pair => !IsCredential(pair.Key) && !WorkerConfig.IsWorkerOnly(pair.Key)))
             settings[name] = value;
         foreach (var (name, value) in (preferred ?? []).Concat(prefixed).Concat(overrides))
             settings[name] = value;
@@ -80,21 +76,16 @@ internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverrid
             protocol.EndsWith("SSL", StringComparison.OrdinalIgnoreCase)
             && CertificateKeys.Any(inherited.ContainsKey)
             && !CertificateKeys.Any(settings.ContainsKey);
-        var hint = lacksLogin || lacksCertificate ? Hint(prefix, lacksLogin ? JaasKey : "ssl.keystore.*", redirect) : null;
+        var hint = lacksLogin || lacksCertificate ? Hint(prefix, lacksLogin ? JaasKey : "ssl.keystore.*") : null;
 
         // These credentials may be meant for the other destination, as in Apache Kafka, so they are reported instead of removed.
         var shared = redirect is null ? null : Array.Find(SecretKeys, key => prefixed.ContainsKey(key) && !overrides.ContainsKey(key));
         return new ClientSettings(settings, lacksLogin, hint) { Redirection = shared is null ? null : $"{prefix}{shared} with {prefix}override.{redirect}" };
     }
 
-    private static string Hint(string prefix, string setting, string? redirect) =>
+    private static string Hint(string prefix, string setting) =>
         $"The connector's {prefix.TrimEnd('.')} client has no credentials. Set {prefix}{setting} in the worker configuration (each of producer., consumer. "
-        + $"and admin. needs its own), or {prefix}override.{setting} in the connector configuration. "
-        + (
-            redirect is null
-                ? $"To let connectors use the worker's own credentials, set {InheritKey}=true in the worker configuration."
-                : $"The worker's own credentials are not used with {prefix}override.{redirect}, even with {InheritKey}=true."
-        );
+        + $"and admin. needs its own), or {prefix}override.{setting} in the connector configuration.";
 
     // Providers declared below the prefix resolve only these settings. If the client received them, it would resolve the
     // connector's overrides a second time, without the restrictions of the worker's providers.

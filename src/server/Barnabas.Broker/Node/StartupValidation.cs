@@ -23,7 +23,7 @@ internal static class StartupValidation
     public static async Task<RemoteStorageOptions?> RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
     {
         StoredFeatureLevels.Verify(config, environment.Disk);
-        var remoteStorage = TieringActivation.Resolve(config, environment.Disk, logger);
+        var remoteStorage = TieringActivation.Resolve(config, logger);
         if (remoteStorage?.RelativePathWarning is { } warning)
             TieringLogMessages.LocationIsRelative(logger, warning);
         if (remoteStorage is null && RemoteStorageOptions.FindIneffectiveKeys(config, null) is { Count: > 0 } ignored)

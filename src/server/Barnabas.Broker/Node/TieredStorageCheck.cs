@@ -47,7 +47,7 @@ internal static class TieredStorageCheck
         }
     }
 
-    public static T? IfReadable<T>(Func<T> read)
+    private static T? IfReadable<T>(Func<T> read)
     {
         try
         {

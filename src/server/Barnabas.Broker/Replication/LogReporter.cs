@@ -1,6 +1,5 @@
 using Barnabas.Broker.Cluster;
 using Barnabas.Metadata.Controller;
-using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Microsoft.Extensions.Logging;
@@ -11,6 +10,9 @@ namespace Barnabas.Broker.Replication;
 internal sealed record ComparedPartition(TopicIdPartition Id, LogReport Report, OfflinePartition Facts)
 {
     public TopicPartition TopicPartition => new(Id.Topic, Id.Partition);
+
+    /// <summary>The replica that the controller can elect because of this report, or null.</summary>
+    public ReplicaFacts? Electable => Facts.ChooseLeader(Election.Online).Leader is { End: not null } leader && leader == Facts.Nominee ? leader : null;
 }
 
 /// <summary>
@@ -44,8 +46,8 @@ internal sealed class LogReporter(
     public bool HasWaited(TopicIdPartition id, int leaderEpoch) =>
         _waitingSince.TryGetValue((id, leaderEpoch), out var since) && time.GetElapsedTime(since) >= replicaTimeout;
 
-    /// <summary>Reports the given partitions, and discards the state of all others. The cluster image predates the log ends.</summary>
-    public async Task ReportAsync(List<ComparedPartition> partitions, ClusterImage cluster, CancellationToken cancellation)
+    /// <summary>Reports the given partitions, and discards the state of all others.</summary>
+    public async Task ReportAsync(List<ComparedPartition> partitions, CancellationToken cancellation)
     {
         TrackWaits(partitions);
         var (epoch, previous) = (controllerEpoch(), _delivered);
@@ -53,15 +55,15 @@ internal sealed class LogReporter(
         _delivered = [];
         foreach (var partition in partitions)
         {
-            var data = Describe(partition, cluster);
+            var data = Describe(partition);
             var delivery = new Delivery(
                 epoch,
                 partition.Report.BrokerEpoch,
                 data.PartitionEpoch,
                 Convert.ToBase64String(data.UnknownTaggedFields![0].Data.Span)
             );
-            // A nomination is repeated until the metadata shows a leader.
-            if (data.NewIsrWithEpochs.Count == 0 && previous.GetValueOrDefault(partition.Id) == delivery)
+            // A report that allows an election is repeated until the metadata shows a leader.
+            if (partition.Electable is null && previous.GetValueOrDefault(partition.Id) == delivery)
                 _delivered[partition.Id] = delivery;
             else
                 changed.Add((partition, data, delivery));
@@ -71,7 +73,7 @@ internal sealed class LogReporter(
             var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = batch[0].Delivery.BrokerEpoch };
             foreach (var topic in batch.GroupBy(entry => entry.Partition.Id.TopicId, entry => entry.Data))
                 request.Topics.Add(new() { TopicId = topic.Key, Partitions = [.. topic] });
-            if (!await TrySendAsync(request, cancellation))
+            if (!await TrySendAsync(request, batch.Select(entry => entry.Partition), cancellation))
                 return;
             foreach (var (partition, _, delivery) in batch)
                 _delivered[partition.Id] = delivery;
@@ -80,35 +82,33 @@ internal sealed class LogReporter(
 
     private static (TopicIdPartition, int) KeyOf(ComparedPartition partition) => (partition.Id, partition.Report.LeaderEpoch);
 
-    /// <summary>Returns the first error of a nomination. A controller that ignores reports rejects all other partitions.</summary>
-    private static ErrorCode NominationError(AlterPartitionRequest request, AlterPartitionResponse response)
+    /// <summary>Returns the first error of a report that allows an election. Apache Kafka's controllers reject every report.</summary>
+    private static ErrorCode ElectionError(IEnumerable<ComparedPartition> partitions, AlterPartitionResponse response)
     {
-        var nominations = request
-            .Topics.SelectMany(topic => topic.Partitions.Where(data => data.NewIsrWithEpochs.Count > 0), (topic, data) => (topic.TopicId, data.PartitionIndex))
-            .ToHashSet();
+        var electable = partitions.Where(one => one.Electable is not null).Select(one => (one.Id.TopicId, one.Id.Partition)).ToHashSet();
         return response
-            .Topics.SelectMany(topic => topic.Partitions.Where(result => nominations.Contains((topic.TopicId, result.PartitionIndex))))
+            .Topics.SelectMany(topic => topic.Partitions.Where(result => electable.Contains((topic.TopicId, result.PartitionIndex))))
             .Select(result => result.ErrorCode)
             .FirstOrDefault(code => code is not (ErrorCode.None or ErrorCode.NewLeaderElected), ErrorCode.None);
     }
 
-    private AlterPartitionRequest.PartitionData Describe(ComparedPartition partition, ClusterImage cluster)
+    private AlterPartitionRequest.PartitionData Describe(ComparedPartition partition)
     {
         var facts = partition.Facts;
-        var data = new AlterPartitionRequest.PartitionData
+        if (
+            partition.Electable is { End: { } end } nominee
+            && nominee.BrokerId != localId
+            && facts.Registration.UnverifiedLeader == localId
+            && facts[localId].End is { } local
+        )
+            ReplicaDirectoriesLogMessages.OtherReplicaNominated(logger, partition.TopicPartition, local.Offset, nominee.BrokerId, end.Offset);
+        return new()
         {
             PartitionIndex = partition.Id.Partition,
             LeaderEpoch = facts.Registration.LeaderEpoch,
             PartitionEpoch = facts.Registration.PartitionEpoch,
             UnknownTaggedFields = [partition.Report.ToTaggedField()],
         };
-        if (facts.ChooseLeader(Election.Online).Leader is not { End: { } end } nominee || nominee != facts.Nominee)
-            return data;
-        if (nominee.BrokerId != localId && facts.Registration.UnverifiedLeader == localId && facts[localId].End is { } local)
-            ReplicaDirectoriesLogMessages.OtherReplicaNominated(logger, partition.TopicPartition, local.Offset, nominee.BrokerId, end.Offset);
-        // The broker epoch invalidates the nomination if the nominee has restarted since the comparison.
-        data.NewIsrWithEpochs.Add(new() { BrokerId = nominee.BrokerId, BrokerEpoch = cluster.Broker(nominee.BrokerId)!.Epoch });
-        return data;
     }
 
     private void TrackWaits(List<ComparedPartition> partitions)
@@ -128,7 +128,7 @@ internal sealed class LogReporter(
     }
 
     /// <summary>Returns whether the controller has handled the request. The next metadata shows the result.</summary>
-    private async Task<bool> TrySendAsync(AlterPartitionRequest request, CancellationToken cancellation)
+    private async Task<bool> TrySendAsync(AlterPartitionRequest request, IEnumerable<ComparedPartition> partitions, CancellationToken cancellation)
     {
         var isHandled = false;
         string? failure;
@@ -136,7 +136,7 @@ internal sealed class LogReporter(
         {
             var response = await controller.SendAsync(request, cancellation, RequestTimeout);
             isHandled = response.ErrorCode == ErrorCode.None;
-            var error = isHandled ? NominationError(request, response) : response.ErrorCode;
+            var error = isHandled ? ElectionError(partitions, response) : response.ErrorCode;
             failure = error == ErrorCode.None ? null : error.ToString();
         }
         catch (KafkaException e)

@@ -30,7 +30,10 @@ internal sealed partial class Partition
             _doubt = _doubt.AtLeast(doubt);
     }
 
-    /// <summary>Lowers the doubt, unless it or the leader epoch has changed since the caller has read them.</summary>
+    /// <summary>
+    /// Records the result of comparing this leader's log with remote storage, and resumes the requests that waited for it. Does nothing if the leader epoch or
+    /// <see cref="Doubt"/> has changed during the comparison, because its result is then outdated.
+    /// </summary>
     public void LowerDoubt(int leaderEpoch, LogDoubt from, LogDoubt to)
     {
         lock (_roleLock)

@@ -7,7 +7,7 @@ namespace Barnabas.Broker.Replication;
 
 /// <summary>
 /// Finds out whether other brokers can connect to this one. A broker that leads nothing receives no fetches, so it sends a probe: an empty replica fetch that
-/// asks the peer to send an empty fetch back. Apache Kafka and Barnabas 0.2.0 treat a probe as an ordinary fetch, which proves nothing. Thread-safe, except
+/// asks the peer to send an empty fetch back. Apache Kafka treats a probe as an ordinary fetch, which proves nothing. Thread-safe, except
 /// that one loop calls <see cref="Probe"/>.
 /// </summary>
 internal sealed class PeerReachability(ReplicationContext context, BrokerEpoch epoch, BrokerNetwork brokers)

@@ -59,10 +59,9 @@ internal sealed class ReplicaLogComparison(
         while (!_stopping.IsCancellationRequested)
         {
             var undecided = TakeUndecided();
-            var cluster = metadata.Image.Cluster;
-            var partitions = await CompareAsync(undecided, cluster);
+            var partitions = await CompareAsync(undecided, metadata.Image.Cluster);
             partitions.ForEach(UpdateEligibility);
-            await reporter.ReportAsync(partitions, cluster, _stopping.Token);
+            await reporter.ReportAsync(partitions, _stopping.Token);
             var pause =
                 undecided.Count == 0 ? Timeout.InfiniteTimeSpan
                 : partitions.Exists(partition => partition.Facts.Nominee is not null) ? NominationInterval

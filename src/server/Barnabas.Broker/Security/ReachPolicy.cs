@@ -12,12 +12,7 @@ namespace Barnabas.Broker.Security;
 /// <param name="isImage">Whether the node runs in the Barnabas image, whose published ports decide who can connect.</param>
 internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
 {
-    /// <summary>The setting that allows a secured cluster to use controllers without authentication.</summary>
-    public const string AllowUnsecuredController = "barnabas.allow.unsecured.controller";
-
-    private const string ControllerRemedy =
-        "Secure the controller listener in listener.security.protocol.map (docs/security.md), "
-        + $"or set {AllowUnsecuredController}=true to accept unauthenticated controllers";
+    private const string ControllerRemedy = "Secure the controller listener in listener.security.protocol.map (docs/security.md)";
 
     private enum Protection
     {
@@ -68,7 +63,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     // A listener that only this machine can use does not weaken the others.
     private bool IsWeakerThanBroker(Protection controller)
     {
-        if (config.BrokerListeners.Count == 0 || config.GetBoolean(AllowUnsecuredController))
+        if (config.BrokerListeners.Count == 0)
             return false;
         var reachable = config.BrokerListeners.Where(listener => !LocalNetwork.IsLoopback(listener.Host) && !IsLocal(listener)).ToList();
         return controller < (reachable.Count > 0 ? reachable : config.BrokerListeners).Min(ProtectionOf);

@@ -14,14 +14,6 @@ internal static partial class TieringLogMessages
     )]
     public static partial void ManagerNotSupported(ILogger logger, string setting);
 
-    [LoggerMessage(
-        2401,
-        LogLevel.Warning,
-        "Tiered storage is off, because this node may have run version 0.1.0, in which remote.log.storage.system.enable had no effect. To start tiering "
-            + "the topics that have remote.storage.enable=true, set barnabas.tiered.storage=rsm.config on every broker."
-    )]
-    public static partial void NotActivated(ILogger logger);
-
     [LoggerMessage(2417, LogLevel.Warning, "{Warning}.")]
     public static partial void LocationIsRelative(ILogger logger, string warning);
 

@@ -38,7 +38,7 @@ internal sealed class SubnetAclReporter(ILogger logger) : IMetadataPublisher
         if (AclSubnet.TryParse(acl.Host) is null)
             return "It matches no client, because its host is not a valid subnet";
         if (acl.PermissionType == AclPermissionType.Deny)
-            return allowsSubnets ? null : "It is enforced, although Barnabas 0.2.0 and Apache Kafka 4.3 ignore it";
+            return allowsSubnets ? null : "It is enforced, although Apache Kafka 4.3 ignores it";
         if (!allowsSubnets)
             return $"It grants nothing now, but will grant access when metadata.version is raised to {AclSubnet.MinimumVersion} or higher";
         return isUpgrade ? "It now grants access, because metadata.version was raised" : null;

@@ -4,7 +4,7 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Metadata.Controller;
 
-/// <summary>Validates one partition of an AlterPartition request: a leader's ISR change, or a nomination.</summary>
+/// <summary>Validates one partition of an AlterPartition request, in which a leader changes its ISR.</summary>
 internal static class AlterPartitionValidator
 {
     public static ErrorCode Check(
@@ -22,19 +22,14 @@ internal static class AlterPartitionValidator
             return ErrorCode.NotController;
         if (data.LeaderEpoch < partition.LeaderEpoch)
             return ErrorCode.FencedLeaderEpoch;
-        var isNomination =
-            partition is { HasLeader: false, Isr: [] }
-            && partition.Replicas.Contains(brokerId)
-            && newIsr.Count == 1
-            && LeaderNomination.IsSupportedBy(cluster.Broker(brokerId));
-        if (brokerId != partition.Leader && !isNomination)
+        if (brokerId != partition.Leader)
             return ErrorCode.InvalidRequest;
         if (data.PartitionEpoch < partition.PartitionEpoch)
             return ErrorCode.InvalidUpdateVersion;
         var ids = newIsr.ConvertAll(b => b.BrokerId);
         if (ids.Count == 0 || ids.Distinct().Count() != ids.Count || ids.Exists(id => !partition.Replicas.Contains(id)))
             return ErrorCode.InvalidRequest;
-        if (!ids.Contains(partition.Leader) && !isNomination)
+        if (!ids.Contains(partition.Leader))
             return ErrorCode.InvalidRequest;
         if (data.LeaderRecoveryState is not (0 or 1))
             return ErrorCode.InvalidRequest;

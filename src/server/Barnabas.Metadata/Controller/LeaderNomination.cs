@@ -4,8 +4,8 @@ namespace Barnabas.Metadata.Controller;
 
 /// <summary>
 /// An extension of KIP-966 for offline partitions with an empty ISR. A broker that registers <see cref="Feature"/> compares the replicas' logs, so the
-/// controller does not elect it at once if it is the last known leader. The broker sends a <see cref="LogReport"/> in an AlterPartition request, and names its
-/// nominee as the only ISR member. Version 0.2.0 sends and reads only the nominee. Apache Kafka's controllers ignore the feature.
+/// controller does not elect it at once if it is the last known leader. The broker sends a <see cref="LogReport"/> in an AlterPartition request. Apache
+/// Kafka's controllers ignore the feature.
 /// </summary>
 internal static class LeaderNomination
 {

@@ -9,8 +9,7 @@ namespace Barnabas.Metadata.Controller;
 internal readonly record struct ReportedLog(int BrokerId, long BrokerEpoch, OffsetAndEpoch End);
 
 /// <summary>
-/// One broker's facts about the logs of an offline partition. It is sent in a tagged field of an AlterPartition request, which Apache Kafka and version 0.2.0
-/// ignore.
+/// One broker's facts about the logs of an offline partition. It is sent in a tagged field of an AlterPartition request, which Apache Kafka ignores.
 /// </summary>
 /// <param name="BrokerId">The reporting broker.</param>
 /// <param name="BrokerEpoch">Its epoch.</param>

@@ -67,9 +67,6 @@ internal sealed record PartitionChangeBuilder(
     /// <summary>The brokers' current reports, if the partition is offline.</summary>
     internal IReadOnlyList<LogReport> Reports { get; init; } = [];
 
-    /// <summary>The replica that a broker has nominated without a report, as version 0.2.0 does.</summary>
-    internal int? Nominee { get; init; }
-
     /// <summary>Whether <see cref="Build"/> has postponed an unclean election until more replicas have reported.</summary>
     internal bool AwaitsReports { get; private set; }
 
@@ -212,8 +209,6 @@ internal sealed record PartitionChangeBuilder(
 
     private (int Node, bool Unclean) ElectFromOtherReplicas()
     {
-        if (Nominee is { } nominee)
-            return AcceptableLeader(nominee) ? (nominee, true) : (PartitionRegistration.NoLeader, false);
         if (!_replicas.Any(MayLead))
             return (PartitionRegistration.NoLeader, false);
         var replicas = _replicas.Select(id => ReplicaFacts.Of(id, DirectoryOf(id), State.Image.Cluster, Reports) with { IsActive = MayLead(id) });

@@ -239,27 +239,22 @@ internal sealed partial class ReplicationControlManager
         if (result.ErrorCode != ErrorCode.None)
             return result;
 
-        var builder = partition!.HasLeader
-            ? Change(topic, data.PartitionIndex, partition, state.IsActive) with
-            {
-                Isr = [.. newIsr.Select(b => b.BrokerId)],
-                RecoveryState = (LeaderRecoveryState)data.LeaderRecoveryState,
-            }
-            : Change(topic, data.PartitionIndex, partition, state.IsActive, Election.Online) with
-            {
-                Nominee = newIsr[0].BrokerId,
-            };
+        var builder = Change(topic, data.PartitionIndex, partition!, state.IsActive) with
+        {
+            Isr = [.. newIsr.Select(b => b.BrokerId)],
+            RecoveryState = (LeaderRecoveryState)data.LeaderRecoveryState,
+        };
         if (AddChange(records, builder) is { } change)
         {
-            partition = partition.Merge(change);
+            partition = partition!.Merge(change);
             if (change.Leader != PartitionRegistration.NoLeaderChange && change.Leader != brokerId)
             {
-                // A completed reassignment or a nomination has elected another broker: the sender must fetch new metadata.
+                // A completed reassignment has elected another broker: the sender must fetch new metadata.
                 result.ErrorCode = ErrorCode.NewLeaderElected;
                 return result;
             }
         }
-        result.LeaderId = partition.Leader;
+        result.LeaderId = partition!.Leader;
         result.LeaderEpoch = partition.LeaderEpoch;
         result.Isr = [.. partition.Isr];
         result.LeaderRecoveryState = (sbyte)partition.LeaderRecoveryState;

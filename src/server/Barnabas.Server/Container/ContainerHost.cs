@@ -18,9 +18,6 @@ internal sealed partial record ContainerHost(
     Func<string, string> ReadFile
 )
 {
-    /// <summary>The variable that lists the variables and paths to ignore, separated by commas. A name can end with <c>*</c>.</summary>
-    public const string IgnoreVariable = "BARNABAS_IGNORE_CONTAINER_SETTINGS";
-
     private const string MountTable = "/proc/self/mounts";
 
     /// <summary>The host name.</summary>
@@ -39,8 +36,8 @@ internal sealed partial record ContainerHost(
     /// <summary>Returns the paths of a directory's subdirectories.</summary>
     public Func<string, IEnumerable<string>> ListDirectories { get; init; } = _ => [];
 
-    /// <summary>The variables without the ignored ones and without service links.</summary>
-    public IEnumerable<KeyValuePair<string, string>> Settings => Variables.Where(pair => !Ignores(pair.Key) && !IsServiceLink(pair.Key, pair.Value));
+    /// <summary>The variables without service links.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Settings => Variables.Where(pair => !IsServiceLink(pair.Key, pair.Value));
 
     public static ContainerHost OfProcess() =>
         new(
@@ -57,13 +54,6 @@ internal sealed partial record ContainerHost(
 
     /// <summary>The container of this process, or null if it does not run in the Barnabas image.</summary>
     public static ContainerHost? OfImage() => LocalNetwork.OfProcess.IsImage ? OfProcess() : null;
-
-    /// <summary>Whether the operator asked to ignore a variable or a path.</summary>
-    public bool Ignores(string name) =>
-        Variables
-            .GetValueOrDefault(IgnoreVariable, "")
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Any(pattern => pattern.EndsWith('*') ? name.StartsWith(pattern[..^1], StringComparison.Ordinal) : name == pattern);
 
     /// <summary>Reads the file that a variable names, without its final line break.</summary>
     /// <exception cref="HostException">The file cannot be read.</exception>

@@ -43,7 +43,8 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
         }
         if (stored.IsEmpty && ListenerText.HasController(properties))
             throw new HostException("Both zookeeper.connect and a controller listener are set. Remove one of them, or set process.roles to use KRaft");
-        if (NodeConfiguration.RejectsUnsecuredController(standalone, setup.Jvm) && await RunsAloneAsync(setup, standalone, stored, cancellation))
+        var isSecured = NodeConfiguration.RejectsUnsecuredController(standalone, setup.Jvm);
+        if (isSecured && await RunsAloneAsync(setup, standalone, stored, cancellation))
         {
             setup.Warnings.Add(
                 "This broker is secured, so it runs its own controller and forms a single-node cluster. For several brokers, use KRaft settings"
@@ -53,15 +54,14 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
         }
 
         var brokerOnly = properties.Where(pair => pair.Key != BrokerConfig.FormatScramCredentials).ToDictionary();
-        var (broker, warning) = await zooKeeper.ResolveWithDefaultsAsync(brokerOnly, defaults, cancellation);
+        var resolver = isSecured && CanShare(setup, standalone) ? zooKeeper.ForOpenZooKeeper() : zooKeeper;
+        var (broker, warning) = await resolver.ResolveWithDefaultsAsync(brokerOnly, defaults, cancellation);
         if (warning is not null)
             setup.Warnings.Add(warning);
         if (broker is null)
             return standalone;
         if (properties.ContainsKey(BrokerConfig.FormatScramCredentials) && setup.ScramUsers.Count == 0)
             throw new HostException($"{BrokerConfig.FormatScramCredentials} has no effect with zookeeper.connect. Create the users with kafka-configs");
-        if (HasNamedSuperUsers(broker))
-            setup.Warnings.Add("The controller also authorizes administrative requests, so the ZooKeeper service needs the same KAFKA_SUPER_USERS");
         if (broker.GetBoolean("unclean.leader.election.enable"))
             setup.WarnIgnored(["unclean.leader.election.enable"], "the controller elects leaders; set it for topics or the cluster with kafka-configs");
         if (stored.IsEmpty)
@@ -88,7 +88,7 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
         var servers = LegacyProperties.ZooKeeperServers(setup.Properties);
         if (!stored.IsEmpty && zooKeeper.HasOwnQuorum(stored.Path, config.NodeId))
             return servers.Length == 1;
-        var canShare = !HasNamedSuperUsers(config) && !ZooKeeperProtections.Any(key => ContainerSettings.IsYes(setup.Properties.GetValueOrDefault(key)));
+        var canShare = CanShare(setup, config);
         if (stored.IsEmpty && servers is [var server] && !HasNoLogin(setup, config))
         {
             var prefersShared = canShare && (NeedsSharedController(setup) || IsOpenWithDefaultReplication(setup, config));
@@ -104,7 +104,6 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
         }
         if (canShare)
         {
-            setup.Properties[NodeConfiguration.AllowUnsecuredController] = "true";
             setup.Warnings.Add(
                 $"The controller at {string.Join(',', servers)} accepts unauthenticated connections, as ZooKeeper did, and any client that reaches it can "
                     + "change credentials and topics. Do not publish its port, or use KRaft settings with a secured controller listener"
@@ -112,6 +111,9 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
         }
         return false;
     }
+
+    private static bool CanShare(ContainerSetup setup, BrokerConfig config) =>
+        !HasNamedSuperUsers(config) && !ZooKeeperProtections.Any(key => ContainerSettings.IsYes(setup.Properties.GetValueOrDefault(key)));
 
     // Replication needs further brokers, and SCRAM users that the configuration does not define are created through ZooKeeper's port.
     private static bool NeedsSharedController(ContainerSetup setup) =>

@@ -135,7 +135,7 @@ internal static partial class ContainerSettings
     public static void Reject(IEnumerable<string> dropped, string advice)
     {
         if (string.Join(',', dropped) is { Length: > 0 } list)
-            throw new HostException($"{advice}. To start without these settings, set {ContainerHost.IgnoreVariable}={list}");
+            throw new HostException($"{advice}. To start without these settings, remove {list}");
     }
 
     // The conventions of apache/kafka and cp-kafka, and Docker's NAME_FILE. A key that is set directly takes precedence.

@@ -38,14 +38,14 @@ internal static class ContainerVolumes
         // The default of log.dirs would hide log.dir.
         if (configured.GetValueOrDefault("log.dir") is { } single && IsInVolume(host, single) && !HasData(host, defaultDirectory))
             configured.TryAdd("log.dirs", single);
-        var volumes = ForeignPaths.Where(path => host.Mounts.Contains(path.Mount) && !host.Ignores(path.Mount)).ToList();
+        var volumes = ForeignPaths.Where(path => host.Mounts.Contains(path.Mount)).ToList();
         var chosen = configured.GetValueOrDefault("log.dirs");
         IReadOnlyList<string> directories = ConfigValue.SplitList(chosen ?? defaultDirectory);
-        if (HasData(host, defaultDirectory) && !host.Ignores(defaultDirectory) && !directories.Any(directory => HasData(host, directory)))
+        if (HasData(host, defaultDirectory) && !directories.Any(directory => HasData(host, directory)))
         {
             throw new HostException(
                 $"{defaultDirectory} contains a node's data, but log.dirs is {chosen}, where the node would start empty. "
-                    + $"Set KAFKA_LOG_DIRS={defaultDirectory}, or set {ContainerHost.IgnoreVariable}={defaultDirectory}"
+                    + $"Set KAFKA_LOG_DIRS={defaultDirectory}, or remove that data"
             );
         }
         if (volumes.Count == 0 || directories.Any(directory => volumes.Exists(volume => IsWithin(directory, volume.Mount))))
@@ -67,7 +67,7 @@ internal static class ContainerVolumes
         {
             throw new HostException(
                 $"{problem}, so the data would be lost with the container. "
-                    + $"Set KAFKA_LOG_DIRS to a directory in the volume, or set {ContainerHost.IgnoreVariable}={mounts}"
+                    + "Set KAFKA_LOG_DIRS to a directory in the volume, or remove the volume"
             );
         }
         configured["log.dirs"] = candidates[0];

@@ -63,7 +63,7 @@ internal static partial class KafkaUiVariables
             setup.WarnIgnored(["DYNAMIC_CONFIG_ENABLED"], "clusters cannot be added in the browser");
         }
         ContainerSettings.Reject(
-            settings.TakeNames(FileKey()).Concat(files.Where(path => !host.Ignores(path))),
+            settings.TakeNames(FileKey()).Concat(files),
             "The console does not read kafka-ui's configuration files, which can contain access rules. Set KAFKA_CLUSTERS_ variables instead"
         );
     }

@@ -9,6 +9,9 @@ internal static class MountedFiles
     public const string BitnamiDirectory = "/opt/bitnami/kafka/config/";
     private const string DirectoryVariable = "KAFKA_MOUNTED_CONF_DIR";
 
+    // The startup scripts list here the files that they have generated from the variables. Reading them would apply those variables twice.
+    private const string GeneratedVariable = "BARNABAS_GENERATED_FILES";
+
     private static readonly string[] OtherPaths =
     [
         "/etc/kafka/docker/server.properties",
@@ -23,12 +26,13 @@ internal static class MountedFiles
     {
         var host = setup.Host;
         setup.Take(DirectoryVariable);
+        var generated = host.Variables.GetValueOrDefault(GeneratedVariable, "").Split(',');
         var files = BitnamiPaths(host, "server.properties")
             .Prepend("/mnt/shared/config/server.properties")
             .Concat(OtherPaths)
             .Where(path => host.Exists(path))
             .GroupBy(host.ReadProperties)
-            .Where(links => !links.Any(host.Ignores))
+            .Where(links => !links.Any(generated.Contains))
             .Select(links => (Path: links.First(), Properties: PropertiesFile.Parse(links.Key)))
             .Where(file => file.Properties.Count > 0 && !ShippedProperties.IsUnchanged(file.Properties))
             .ToList();
@@ -48,13 +52,13 @@ internal static class MountedFiles
         const string Login = JvmSecurityProperties.LoginConfig;
         if ((setup.Jvm.PathOf(Login) is { } named ? Relocate(host, named) : FindBitnami(host, "kafka_jaas.conf")) is { } login)
             setup.Jvm = setup.Jvm.With(new JvmProperty(Login, login, "the mounted configuration"));
-        else if (setup.Jvm.PathOf(Login) is BitnamiDirectory + "kafka_jaas.conf" and var generated && !host.Exists(generated) && HasBitnamiUsers(host))
+        else if (setup.Jvm.PathOf(Login) is BitnamiDirectory + "kafka_jaas.conf" and var missing && !host.Exists(missing) && HasBitnamiUsers(host))
             setup.Jvm = setup.Jvm.With(new JvmProperty(Login, "", "Bitnami's variables"));
     }
 
     /// <summary>Returns the path of a file in one of Bitnami's configuration directories, or null.</summary>
     public static string? FindBitnami(ContainerHost host, string name) =>
-        Array.Find(BitnamiPaths(host, name), path => host.Exists(path) && !host.Ignores(path));
+        Array.Find(BitnamiPaths(host, name), host.Exists);
 
     /// <summary>Returns the mounted file that Bitnami's image would have copied to the path, or null.</summary>
     public static string? Relocate(ContainerHost host, string path) =>

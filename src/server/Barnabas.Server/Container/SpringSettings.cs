@@ -13,7 +13,7 @@ internal sealed class SpringSettings
     public SpringSettings(ContainerSetup setup)
     {
         // System properties take precedence.
-        List<Setting> options = [.. setup.Jvm.Properties.Where(one => !setup.Host.Ignores(one.Name)).Select(one => new Setting(one.Name, one.Value))];
+        List<Setting> options = [.. setup.Jvm.Properties.Select(one => new Setting(one.Name, one.Value))];
         var variables = setup.Variables.Select(pair => new Setting(pair.Key, pair.Value)).Where(one => !options.Exists(option => option.Key == one.Key));
         _unused = [.. options.Concat(variables).OrderBy(one => one.Name, StringComparer.Ordinal)];
     }

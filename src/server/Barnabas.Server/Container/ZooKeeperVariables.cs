@@ -40,7 +40,7 @@ internal static partial class ZooKeeperVariables
     {
         var setup = new ContainerSetup(host, jvm);
         var properties = setup.Properties;
-        if (Array.Find(Files, file => host.Exists(file) && !host.Ignores(file)) is { } mounted)
+        if (Array.Find(Files, host.Exists) is { } mounted)
             Add(host.ReadProperties(mounted));
         Add(setup.Take("ZOO_CFG_EXTRA")?.Replace(' ', '\n') ?? "");
         Copy("clientPort", "ZOOKEEPER_CLIENT_PORT", "ZOO_PORT_NUMBER", "ZOO_PORT");
@@ -56,7 +56,6 @@ internal static partial class ZooKeeperVariables
                 properties.TryAdd(key, value);
         }
         Copy("super.users", "KAFKA_SUPER_USERS", "KAFKA_CFG_SUPER_USERS");
-        Copy(NodeConfiguration.AllowUnsecuredController, "KAFKA_BARNABAS_ALLOW_UNSECURED_CONTROLLER");
         AddServers(properties, setup.Take("ZOOKEEPER_SERVERS")?.Replace(';', ' ') ?? setup.Take("ZOO_SERVERS") ?? "");
         if (ContainerSettings.IsYes(setup.Take("ZOO_TLS_CLIENT_ENABLE")))
             properties["secureClientPort"] = setup.Take("ZOO_TLS_PORT_NUMBER") ?? "3181";

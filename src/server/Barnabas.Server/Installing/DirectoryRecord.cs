@@ -38,11 +38,10 @@ internal sealed class DirectoryRecord(NodeSettings node, bool isService, params 
     /// <exception cref="ConfigException">The node must not start without them.</exception>
     public string? Check()
     {
-        var image = ContainerHost.OfImage();
-        if (UnlessHung(() => _rules.FindAbandoned(ReadPrevious()).FirstOrDefault(directory => image?.Ignores(directory) != true)) is not { } abandoned)
+        if (UnlessHung(() => _rules.FindAbandoned(ReadPrevious()).FirstOrDefault()) is not { } abandoned)
             return null;
-        var problem = DirectoryRules.DescribeRemoved(abandoned) + (image is null ? "" : $" To start anyway, set {ContainerHost.IgnoreVariable}={abandoned}");
-        return isService || image is not null ? throw new ConfigException(problem) : problem;
+        var problem = DirectoryRules.DescribeRemoved(abandoned);
+        return isService || ContainerHost.OfImage() is not null ? throw new ConfigException(problem) : problem;
     }
 
     /// <summary>Records this start.</summary>

@@ -3,9 +3,6 @@ namespace Barnabas.Server.Jvm;
 /// <summary>Sorts the JVM's security properties into those that Barnabas honours, those that are harmless to ignore, and those that stop the start.</summary>
 internal static class JvmSecurityProperties
 {
-    /// <summary>The environment variable that lists, separated by commas, the unsupported properties to ignore.</summary>
-    public const string IgnoreVariable = "BARNABAS_IGNORE_JVM_PROPERTIES";
-
     public const string LoginConfig = "java.security.auth.login.config";
     public const string KerberosConfig = "java.security.krb5.conf";
 
@@ -14,7 +11,6 @@ internal static class JvmSecurityProperties
     [
         "com.sun.net.ssl.checkRevocation",
         "com.sun.security.enableCRLDP",
-        "barnabas.ssl.allow.weak.certificates",
         "javax.net.ssl.trustStore",
         "javax.net.ssl.trustStorePassword",
         "javax.net.ssl.trustStoreType",
@@ -61,22 +57,19 @@ internal static class JvmSecurityProperties
     }
 
     /// <summary>Rejects options that ask for protection that Barnabas would not provide. The message never contains a value.</summary>
-    /// <param name="options">The options.</param>
-    /// <param name="ignored">The value of <see cref="IgnoreVariable"/>, or null.</param>
     /// <exception cref="HostException">A security property is not supported, or an argument file could not be read.</exception>
-    public static void Check(JvmOptions options, string? ignored)
+    public static void Check(JvmOptions options)
     {
         if (options.Errors.Count > 0)
             throw new HostException(options.Errors[0]);
         if (options.Properties.Count == 0)
             return;
-        var names = (ignored ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        var unsupported = options.Properties.Where(property => IsUnsupported(property) && !names.Contains(property.Name)).ToList();
+        var unsupported = options.Properties.Where(IsUnsupported).ToList();
         if (unsupported.Count == 0)
             return;
         throw new HostException(
             $"Unsupported JVM security option: {string.Join(", ", unsupported.Select(property => $"{property}{HintFor(property.Name)}"))}. "
-                + $"Remove it, or set {IgnoreVariable}={string.Join(',', names.Concat(unsupported.Select(property => property.Name)))} to run without it."
+                + "Remove it."
         );
     }
 

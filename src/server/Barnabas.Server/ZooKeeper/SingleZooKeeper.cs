@@ -29,12 +29,17 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
     private const int Attempts = 30;
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
+    private bool ReplacesOpenZooKeeper { get; init; }
+
     public static SingleZooKeeper OfProcess(HostContext context, JvmOptions jvm) =>
         new(new SocketTransport(), new PhysicalDisk(), context.Time, jvm, port =>
             RunningNodes
                 .Find(context)
                 .Exists(node => node.IsZooKeeper && node.ReadProperties() is { } file && file.GetValueOrDefault("clientPort", "2181").Trim() == $"{port}")
         );
+
+    /// <summary>Returns a copy that lets a secured broker use a stand-in whose ZooKeeper service had no authentication either.</summary>
+    public SingleZooKeeper ForOpenZooKeeper() => new(transport, disk, time, jvm, isStarting) { ReplacesOpenZooKeeper = true };
 
     /// <param name="file">The broker's file, for messages.</param>
     /// <param name="fileProperties">The properties of the file.</param>
@@ -63,7 +68,8 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             return (standalone, $"This broker runs its own controller and forms a single-node cluster, which other brokers cannot join: {reason}");
         try
         {
-            return (NodeConfiguration.Create(LegacyProperties.UseZooKeeperController(fileProperties, server), new Dictionary<string, string>(), jvm), null);
+            var properties = LegacyProperties.UseZooKeeperController(fileProperties, server);
+            return (NodeConfiguration.Create(properties, new Dictionary<string, string>(), jvm, ReplacesOpenZooKeeper), null);
         }
         catch (ConfigException error)
         {
@@ -125,7 +131,8 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             .ToDictionary();
         brokerDefaults["listeners"] = defaults["listeners"].Split(',')[0];
         var fileProperties = brokerDefaults.Where(pair => !configured.ContainsKey(pair.Key)).Concat(configured).ToDictionary();
-        var (config, warning) = await ResolveAsync("The command line", fileProperties, NodeConfiguration.Create(configured, brokerDefaults, jvm), cancellation);
+        var standalone = NodeConfiguration.Create(configured, brokerDefaults, jvm, ReplacesOpenZooKeeper);
+        var (config, warning) = await ResolveAsync("The command line", fileProperties, standalone, cancellation);
         return (config.IsController ? null : config, warning);
     }
 
@@ -137,7 +144,7 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             throw new HostException($"{file}: zookeeper.connect={server} is not host:port");
         if (!IsLoopback(host))
             return null;
-        if (NodeConfiguration.RejectsUnsecuredController(config, jvm))
+        if (!ReplacesOpenZooKeeper && NodeConfiguration.RejectsUnsecuredController(config, jvm))
             return $"it is secured, and a controller at {server} would not be. For several secured brokers, write a KRaft configuration";
         return await ListensAsync(host, port, cancellation)
             ? null

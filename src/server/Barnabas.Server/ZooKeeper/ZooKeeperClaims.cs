@@ -16,9 +16,7 @@ internal sealed class ZooKeeperClaims(IDisk disk, string directory, bool hasCont
 
     private const string SharedPrefix = "chroot /";
 
-    private const string SecurityAdvice =
-        "Replace zookeeper.connect with KRaft settings, or accept an unauthenticated controller with KAFKA_BARNABAS_ALLOW_UNSECURED_CONTROLLER=true "
-        + "on all services";
+    private const string SecurityAdvice = "Replace zookeeper.connect with KRaft settings";
 
     private readonly Lock _lock = new();
     private readonly string _path = Path.GetFullPath(Path.Combine(directory, "barnabas.claim"));

@@ -36,29 +36,20 @@ internal static class ZooKeeperSecurity
 
     private static readonly string[] Sections = ["Server", "QuorumServer", "QuorumLearner"];
 
-    /// <exception cref="HostException">The server is secured, and the file does not accept unsecured controllers.</exception>
+    /// <exception cref="HostException">The server is secured.</exception>
     public static void Check(string file, IReadOnlyDictionary<string, string> properties, JvmOptions jvm)
     {
         if (FindSettings(properties, jvm) is { Count: > 0 } settings)
         {
             throw new HostException(
                 $"{file}: this server would run as a controller without SASL, TLS or ACLs, because ZooKeeper's security settings cannot be carried over: "
-                    + $"{string.Join(", ", settings)}. Run secured controllers with kafka-server-start.sh and process.roles=controller, "
-                    + $"or set {NodeConfiguration.AllowUnsecuredController}=true in this file to accept unauthenticated controllers "
-                    + "(in a container: KAFKA_BARNABAS_ALLOW_UNSECURED_CONTROLLER=true)"
+                    + $"{string.Join(", ", settings)}. Run secured controllers with kafka-server-start.sh and process.roles=controller"
             );
         }
     }
 
-    /// <summary>
-    /// Returns the ZooKeeper security settings that a KRaft controller would ignore. Returns an empty list if the configuration explicitly allows unsecured
-    /// controllers.
-    /// </summary>
-    public static List<string> FindSettings(IReadOnlyDictionary<string, string> properties, JvmOptions jvm)
-    {
-        if (IsValue(properties.GetValueOrDefault(NodeConfiguration.AllowUnsecuredController, ""), "true"))
-            return [];
-        return
+    /// <summary>Returns the ZooKeeper security settings that a KRaft controller would ignore.</summary>
+    public static List<string> FindSettings(IReadOnlyDictionary<string, string> properties, JvmOptions jvm) =>
         [
             .. properties.Where(pair => IsSecuring(pair.Key, pair.Value)).Select(pair => pair.Key).Order(StringComparer.Ordinal),
             .. jvm
@@ -66,7 +57,6 @@ internal static class ZooKeeperSecurity
                 .Select(property => property.ToString()),
             .. Sections.Intersect(LoginFile.Read(jvm)?.Keys ?? []).Select(section => $"the JAAS section {section}"),
         ];
-    }
 
     private static bool IsSecuring(string name, string value)
     {

@@ -4,7 +4,7 @@ namespace Barnabas.Storage.Checkpoints;
 
 /// <summary>
 /// A file in a partition directory that lists the segments that are damaged, so that the next start verifies them again. It holds the offset after the first
-/// damaged offset of each segment, and a final 0. With one segment, version 0.2.0 reads it as a <see cref="RecoveryMarker"/>. Apache Kafka ignores the file.
+/// damaged offset of each segment, and a final 0. Apache Kafka ignores the file.
 /// </summary>
 internal static class CorruptionMarker
 {

@@ -17,10 +17,13 @@ internal interface IPersistentEntries
 {
     UnloggedRows UnloggedRows { get; }
 
-    /// <summary>Persists <see cref="UnloggedRows.PartlyCopied"/>, with the committed input offsets of the task.</summary>
+    /// <summary>
+    /// Records on disk that the rows are being copied to the changelog (<see cref="UnloggedRows.PartlyCopied"/>). The task's committed input offsets are stored
+    /// too, so that a restart can detect whether another instance has run the task since.
+    /// </summary>
     void BeginCopy(string inputOffsets);
 
-    /// <summary>Whether an unfinished copy began at these input offsets.</summary>
+    /// <summary>Whether <see cref="BeginCopy"/> was called with these input offsets, and that copy has not finished.</summary>
     bool HasCopyBegunAt(string inputOffsets);
 
     /// <summary>Moves the store's files to a directory that is never cleaned up. The store is then empty and remains usable.</summary>

@@ -295,18 +295,7 @@ internal static class RecoveryPlans
                 "Stop the producers, and let the flow catch up. For a drill, pass --force."
             );
         }
-        return new(topic, "promote")
-        {
-            Marks = [new HandoverMark(topic.Name, flow.NextGeneration, HandoverStage.Promoted)],
-            Finding = due.Exists(partition => partition.History.Own is { IsKnown: true, Start: null })
-                ? new(
-                    Severity.Warning,
-                    "old-flow",
-                    $"Topic {topic.Name} was last copied by Barnabas 0.1.0, which ignores promotions.",
-                    "Stop that flow, or upgrade it."
-                )
-                : null,
-        };
+        return new(topic, "promote") { Marks = [new HandoverMark(topic.Name, flow.NextGeneration, HandoverStage.Promoted)] };
     }
 
     public static TopicChange Reverse(FlowStatus flow, TopicStatus topic, Resolution resolution)

@@ -45,7 +45,7 @@ public sealed class JvmOptionsTests
         using var file = new TemporaryFile("# -Da=comment\n-Db='x y'\n");
         var options = Jvm.With($"@{file.Path}");
         Assert.Equal((null, "x y"), (options["a"], options["b"]));
-        Assert.Throws<HostException>(() => JvmSecurityProperties.Check(Jvm.With($"@{file.Path}.missing"), null));
+        Assert.Throws<HostException>(() => JvmSecurityProperties.Check(Jvm.With($"@{file.Path}.missing")));
     }
 
     [Theory]
@@ -57,13 +57,12 @@ public sealed class JvmOptionsTests
     [InlineData("java.security.krb5.kdc")]
     [InlineData("javax.net.ssl.keyStorePassword")]
     [InlineData("ocsp.enable")]
-    public void An_unsupported_security_property_fails_startup_unless_it_is_ignored(string name)
+    public void An_unsupported_security_property_fails_startup(string name)
     {
         var options = Jvm.With($"-D{name}=marker");
-        var message = Assert.Throws<HostException>(() => JvmSecurityProperties.Check(options, "other")).Message;
-        Assert.Contains($"BARNABAS_IGNORE_JVM_PROPERTIES=other,{name}", message, StringComparison.Ordinal);
+        var message = Assert.Throws<HostException>(() => JvmSecurityProperties.Check(options)).Message;
+        Assert.Contains(name, message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
-        JvmSecurityProperties.Check(options, $"other, {name}");
     }
 
     [Fact]
@@ -73,7 +72,7 @@ public sealed class JvmOptionsTests
             "-Xmx1G -Djavax.net.debug=ssl -Djava.security.egd=file:/dev/urandom -Djdk.tls.ephemeralDHKeySize=2048 "
                 + "-Dcom.sun.management.jmxremote.ssl=false -Dzookeeper.sasl.client=false -Dcom.sun.net.ssl.checkRevocation=true"
         );
-        JvmSecurityProperties.Check(options, null);
+        JvmSecurityProperties.Check(options);
         Assert.Equal([("com.sun.net.ssl.checkRevocation", "true")], JvmSecurityProperties.ToExport(options).Select(one => (one.Name, one.Value)));
     }
 }

@@ -17,12 +17,11 @@ public sealed class ContainerSettingsTests
     [InlineData("CONNECT_BOOTSTRAP_SERVERS")]
     [InlineData("ZOOKEEPER_CLIENT_PORT")]
     [InlineData("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS")]
-    public void A_variable_meant_for_another_container_image_fails_startup_unless_it_is_on_the_ignore_list(string name)
+    public void A_variable_meant_for_another_container_image_fails_startup(string name)
     {
         var message = Assert.Throws<HostException>(() => Read($"{name}=marker")).Message;
-        Assert.Contains($"{ContainerHost.IgnoreVariable}={name}", message, StringComparison.Ordinal);
+        Assert.Contains($"remove {name}", message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
-        Assert.Empty(Read($"{name}=marker\n{ContainerHost.IgnoreVariable}={name[..8]}*"));
     }
 
     [Theory]
@@ -147,14 +146,13 @@ public sealed class ContainerSettingsTests
 
         var error = Assert.Throws<HostException>(() => ContainerSettings.CheckFileCommand(Host($"{name}=marker", []), prefix, file));
 
-        Assert.EndsWith($"{ContainerHost.IgnoreVariable}={name}", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"remove {name}", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("KAFKA_SUPER_USERS=User:a", "super.users=User:a")]
     [InlineData("KAFKA_SSL_SECRET=a", "ssl.key.password=${env:KAFKA_SSL_SECRET}")]
-    [InlineData("KAFKA_SSL_SECRET=a\nBARNABAS_IGNORE_CONTAINER_SETTINGS=KAFKA_SSL_*", "")]
     [InlineData("KAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_SSL_SERVICE_HOST=a\nCONNECT_SSL_PROTOCOL=a", "")]
     public void CheckFileCommand_accepts_variables_that_do_not_weaken_security(string variables, string file) =>
         Assert.Null(Record.Exception(() => ContainerSettings.CheckFileCommand(Host(variables, []), "KAFKA_", PropertiesFile.Parse(file))));

@@ -107,7 +107,7 @@ public sealed class EmptyDirectoryTests : IDisposable
     {
         WriteRecordOfPreviousRelease();
 
-        var refused = await VerbRun.RunAsync("start", "--port", "0", "--no-console", "--data", Data, "--override", $"barnabas.membership.dir={Records}");
+        var refused = await VerbRun.RunAsync("start", "--port", "0", "--data", Data, "--override", $"barnabas.membership.dir={Records}");
 
         Assert.Equal(1, refused.Status);
         Assert.Contains($"held the data of cluster {ClusterId}", refused.Error, StringComparison.Ordinal);

@@ -132,12 +132,11 @@ public sealed class KafkaUiVariablesTests
     [InlineData("SERVER_SSL_CLIENT_AUTH", "marker")]
     [InlineData("SPRING_CONFIG_ADDITIONAL-LOCATION", "marker")]
     [InlineData("SPRING_APPLICATION_JSON", "marker")]
-    public void An_access_rule_that_cannot_be_enforced_stops_the_start_unless_it_is_on_the_ignore_list(string name, string value)
+    public void An_access_rule_that_cannot_be_enforced_stops_the_start(string name, string value)
     {
         var message = Assert.Throws<HostException>(() => KafkaUiVariables.Read(Host($"{Servers}\n{name}={value}"))).Message;
-        Assert.EndsWith($"{ContainerHost.IgnoreVariable}={name}", message, StringComparison.Ordinal);
+        Assert.EndsWith($"remove {name}", message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
-        Assert.Empty(KafkaUiVariables.Read(Host($"{Servers}\n{name}={value}\n{ContainerHost.IgnoreVariable}={name}")).Warnings);
     }
 
     [Theory]

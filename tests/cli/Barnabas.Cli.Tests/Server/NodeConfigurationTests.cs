@@ -30,16 +30,15 @@ public sealed class NodeConfigurationTests
     [InlineData("authorizer.class.name=kafka.security.auth.SimpleAclAuthorizer\n")]
     [InlineData("zookeeper.set.acl=true\n")]
     [InlineData("zookeeper.ssl.client.enable=true\n")]
-    public void A_secured_ZooKeeper_era_broker_does_not_use_an_unsecured_controller_without_an_opt_in(string security)
+    public void A_secured_ZooKeeper_era_broker_does_not_use_an_unsecured_controller(string security)
     {
         Assert.False(Create($"{security}broker.id=0\nzookeeper.connect=localhost:2181").GetBoolean(Enable));
         var ensemble = $"{security}broker.id=0\nzookeeper.connect=a:2181,b:2181\n";
-        Assert.Contains(NodeConfiguration.AllowUnsecuredController, ErrorOf(ensemble), StringComparison.Ordinal);
-        Assert.False(Create($"{ensemble}{NodeConfiguration.AllowUnsecuredController}=true").IsController);
+        Assert.Contains("would default to PLAINTEXT", ErrorOf(ensemble), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_unsecured_ZooKeeper_era_broker_config_is_accepted_without_an_opt_in()
+    public void An_unsecured_ZooKeeper_era_broker_config_is_accepted()
     {
         Assert.True(Create("broker.id=0\nzookeeper.set.acl=false\nzookeeper.connect=localhost:2181").GetBoolean(Enable));
         Assert.Equal(2, Create("broker.id=0\nzookeeper.connect=a:2181,b:2181").QuorumBootstrapServers.Count);
@@ -52,7 +51,7 @@ public sealed class NodeConfigurationTests
         Assert.False(Create(secured, StartDefaults).GetBoolean(Enable));
         Assert.True(Create($"{secured}listener.security.protocol.map=SSL:SSL,CONTROLLER:PLAINTEXT", StartDefaults).GetBoolean(Enable));
         var error = ErrorOf($"{secured}controller.quorum.voters=1@a:9093,2@b:9093", StartDefaults);
-        Assert.Contains(NodeConfiguration.AllowUnsecuredController, error, StringComparison.Ordinal);
+        Assert.Contains("would default to PLAINTEXT", error, StringComparison.Ordinal);
     }
 
     [Theory]

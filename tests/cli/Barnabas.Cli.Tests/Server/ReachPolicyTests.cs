@@ -51,7 +51,6 @@ public sealed class ReachPolicyTests
     [InlineData("|listeners=SASL_SSL://:9092,PLAINTEXT://:9094,CONTROLLER://:9093", "")]
     [InlineData(TlsController, "CONTROLLER")]
     [InlineData(TlsController + "|listener.name.controller.ssl.client.auth=required", "")]
-    [InlineData("|barnabas.allow.unsecured.controller=true", "")]
     public void A_controller_that_is_less_secure_than_its_broker_serves_only_the_cluster(string edits, string restricted) =>
         Assert.Equal(restricted, Restricted(Edit("server.properties", Sasl + edits)));
 
@@ -97,7 +96,6 @@ public sealed class ReachPolicyTests
     [InlineData("", true, false)]
     [InlineData(TlsController, false, false)]
     [InlineData("|" + Bootstrap + "localhost:9093", false, false)]
-    [InlineData("|barnabas.allow.unsecured.controller=true", false, false)]
     public void A_secured_broker_rejects_plaintext_controllers_on_other_hosts(string edits, bool isImage, bool isRejected)
     {
         var policy = new ReachPolicy(BrokerConfig.Create(Edit("server.properties", Sasl + BrokerOnly + edits)), isImage);

@@ -71,14 +71,13 @@ public sealed class SingleZooKeeperTests
     }
 
     [Fact]
-    public async Task A_secured_broker_uses_an_unsecured_controller_only_with_an_explicit_opt_in()
+    public async Task A_secured_broker_does_not_use_an_unsecured_controller()
     {
         await using var controller = await StartControllerAsync();
 
         Assert.False((await ResolveAsync(0, "localhost:2181", Secured)).Config.GetBoolean("barnabas.controller.listener.enable"));
         var error = await Assert.ThrowsAsync<HostException>(() => ResolveAsync(0, "zookeeper:2181", Secured));
-        Assert.Contains(NodeConfiguration.AllowUnsecuredController, error.Message, StringComparison.Ordinal);
-        Assert.False((await ResolveAsync(0, "localhost:2181", $"{Secured}\n{NodeConfiguration.AllowUnsecuredController}=true")).Config.IsController);
+        Assert.Contains("would default to PLAINTEXT", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -41,6 +41,7 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
     [InlineData($"{Storage}aws.credentials.provider.class=com.example.Provider", "providers are supported")]
     [InlineData($"{Storage}s3.storage.class=GLACIER", "cannot be read until they are restored")]
     [InlineData($"{Storage}s3.api.call.timeout=1s", "a positive number of milliseconds")]
+    [InlineData($"{Storage}s3.multipart.upload.part.size=1024", "a number of bytes from 5242880")]
     [InlineData($"{Storage}s3.ssea.name=aes", "it must be AES256, aws:kms or aws:kms:dsse")]
     [InlineData($"{Storage}s3.ssea.name=AES256\n{Storage}s3.sse.kms.key.id=key", "needs aws:kms")]
     [InlineData($"{Storage}s3.sse.kms.key.id=key", "Configure a KMS on the server")]
@@ -61,7 +62,6 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
             $"""
             barnabas.tiered.storage=s3://lake/a
             {Storage}s3.endpoint.url={server.Url}
-            {Storage}s3.multipart.upload.part.size=1024
             {Storage}aws.checksum.check.enabled=false
             rsm.config.key.prefix=b/
             rsm.config.chunk.size=1024
@@ -74,7 +74,7 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
 
         const string ignored =
             $"rlmm.config.remote.log.metadata.consume.wait.ms, rsm.config.key.prefix, "
-            + $"{Storage}aws.checksum.check.enabled, {Storage}s3.multipart.upload.part.size";
+            + $"{Storage}aws.checksum.check.enabled";
         Assert.Equal((0, $"Warning: These settings have no effect on the built-in tiered storage: {ignored}."), (run.Status, run.Error.TrimEnd()));
         Assert.Equal(["PUT", "GET", "DELETE", "HEAD", "GET"], server.Requests.Select(request => request.Method));
         Assert.False(Directory.Exists(Data));

@@ -24,7 +24,6 @@ public sealed class ZooKeeperSecurityTests
             var message = ErrorOf(text, options);
             Assert.Contains(key, message, StringComparison.Ordinal);
             Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
-            Assert.Null(ErrorOf($"{text}\nbarnabas.allow.unsecured.controller=true", options));
         }
     }
 

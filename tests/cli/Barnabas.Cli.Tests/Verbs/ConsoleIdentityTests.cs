@@ -9,7 +9,6 @@ namespace Barnabas.Cli.Tests.Verbs;
 public sealed class ConsoleIdentityTests
 {
     private const string Authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-    private const string OptIn = "barnabas.console.use.node.credentials=true";
     private const string Scram = "sasl.enabled.mechanisms=SCRAM-SHA-512";
     private const string OAuth = "sasl.enabled.mechanisms=OAUTHBEARER sasl.mechanism.inter.broker.protocol=OAUTHBEARER";
 
@@ -22,12 +21,8 @@ public sealed class ConsoleIdentityTests
     [InlineData("PLAINTEXT", "SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI")]
     [InlineData("PLAINTEXT", "SASL_SSL", Scram + " listener.name.client.ssl.client.auth=required")]
     [InlineData("PLAINTEXT", "SASL_SSL", Scram + " listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER")]
-    public void The_web_console_requires_an_opt_in_on_a_secured_node_that_has_no_password_authentication(string interBroker, string client, string settings)
-    {
+    public void The_web_console_does_not_run_on_a_secured_node_without_password_authentication(string interBroker, string client, string settings) =>
         Assert.Null(AccessOf(interBroker, client, settings));
-        Assert.Contains(OptIn, NodeConsoleAccess.DisabledReason, StringComparison.Ordinal);
-        Assert.Contains(OptIn, AccessOf(interBroker, client, $"{settings} {OptIn}")?.Notice, StringComparison.Ordinal);
-    }
 
     [Theory]
     [InlineData("PLAINTEXT", "")]
@@ -52,14 +47,13 @@ public sealed class ConsoleIdentityTests
     }
 
     [Fact]
-    public void The_web_console_uses_the_inter_broker_key_store_and_login_if_explicitly_allowed()
+    public void The_requests_of_the_node_use_its_inter_broker_key_store_and_login()
     {
-        var access = AccessOf("SASL_SSL", "SASL_SSL", $"{OAuth} {OptIn} listener.name.internal.oauthbearer.sasl.jaas.config=own-login")!;
+        var access = NodeConsoleAccess.OfNode(ConfigOf("SASL_SSL", "SASL_SSL", $"{OAuth} listener.name.internal.oauthbearer.sasl.jaas.config=own-login"));
         Assert.Equal(
             ("INTERNAL", "node-key", "own-login"),
             (access.Listener, access.Properties["ssl.keystore.location"], access.Properties["sasl.jaas.config"])
         );
-        Assert.StartsWith("WARNING", access.Notice, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -94,7 +88,9 @@ public sealed class ConsoleIdentityTests
         settings.Split(' ').Select(setting => setting.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
 
     private static NodeConsoleAccess? AccessOf(string interBroker, string client, string settings) =>
-        NodeConsoleAccess.Of(
+        NodeConsoleAccess.Of(ConfigOf(interBroker, client, settings));
+
+    private static BrokerConfig ConfigOf(string interBroker, string client, string settings) =>
             BrokerConfig.Create(
                 Parse(
                     "process.roles=broker,controller node.id=1 controller.listener.names=CONTROLLER controller.quorum.voters=1@localhost:9093 "
@@ -103,6 +99,5 @@ public sealed class ConsoleIdentityTests
                         + $"ssl.keystore.location=node-key ssl.key.password=node "
                         + $"ssl.truststore.location=trust listener.name.client.ssl.truststore.location=client-trust {settings}"
                 )
-            )
-        );
+            );
 }

@@ -14,7 +14,7 @@ public sealed class FeatureWarningTests(BrokerFixture broker) : IClassFixture<Br
     {
         var run = await broker.RunAsync("features", "upgrade", option, value, "--dry-run");
 
-        Assert.Equal((0, warns), (run.Status, run.Error.Contains("Apache Kafka 4.3 and Barnabas 0.2.0 cannot join", StringComparison.Ordinal)));
+        Assert.Equal((0, warns), (run.Status, run.Error.Contains("Apache Kafka 4.3 cannot join", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -43,11 +43,10 @@ public sealed class CertificateConstraintsTests
     }
 
     [Fact]
-    public async Task A_certificate_without_the_digitalSignature_key_usage_is_rejected_unless_weak_certificates_are_allowed()
+    public async Task A_certificate_without_the_digitalSignature_key_usage_is_rejected()
     {
         var client = Client(_root.Issue("alice", extensions: new X509KeyUsageExtension(X509KeyUsageFlags.NonRepudiation, true)));
-        Assert.Contains(JavaTlsProperties.AllowWeakCertificates, await ExchangeAsync(Server(), client));
-        Assert.Equal("CN=alice", await ExchangeAsync(Server((JavaTlsProperties.AllowWeakCertificates, "true")), client));
+        Assert.Contains("; replace it", await ExchangeAsync(Server(), client));
     }
 
     [Theory]
@@ -78,7 +77,7 @@ public sealed class CertificateConstraintsTests
             [1]
         );
 
-    private TlsContext Server(params (string, string)[] more) => Context([.. _root.Issue("broker").KeyStore, .. _root.TrustStore, Required, .. more]);
+    private TlsContext Server() => Context([.. _root.Issue("broker").KeyStore, .. _root.TrustStore, Required]);
 
     private TlsContext Client(TestCertificate own) => Context([.. own.KeyStore, .. _root.TrustStore]);
 

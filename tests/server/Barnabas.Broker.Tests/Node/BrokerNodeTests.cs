@@ -2,7 +2,6 @@ using Barnabas.Broker.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
-using Barnabas.Storage.Disks;
 using Barnabas.Testing;
 
 namespace Barnabas.Broker.Tests.Node;
@@ -82,12 +81,4 @@ public sealed class BrokerNodeTests
 
         Assert.Equal(0, (await again.ProduceAsync(Records.Batch("b"))).BaseOffset);
     }
-
-    private static TestBrokerOptions On(MemoryDisk disk, string name) =>
-        TestBrokerOptions.Default with
-        {
-            InMemory = true,
-            Disk = disk,
-            LogDirectory = "/data/" + name,
-        };
 }

@@ -16,38 +16,20 @@ public sealed class TieringActivationTests
         + "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
     private const string Aiven =
         "remote.log.storage.system.enable=true remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager";
-    private const string FirstRelease = "#\n#Thu Jan 01 00:00:00 UTC 2026\n";
-    private const string ApacheKafka = "#\n#Thu Jan 01 00:00:00 CET 2026\n";
 
     private readonly MemoryDisk _disk = new(TimeProvider.System);
 
     [Theory]
-    [InlineData(FirstRelease, "", false)]
-    [InlineData(ApacheKafka, "", false)]
-    [InlineData(FirstRelease, "barnabas.tiered.storage=rsm.config", true)]
-    [InlineData(FirstRelease, "barnabas.tiered.storage=/remote", true)]
-    [InlineData(null, "", true)]
-    public async Task Kafkas_keys_alone_do_not_start_tiering_on_a_node_that_may_have_ignored_them(string? header, string setting, bool isActive)
+    [InlineData("")]
+    [InlineData("barnabas.tiered.storage=rsm.config")]
+    public async Task Kafkas_keys_start_tiering_on_a_node_that_Apache_Kafka_formatted(string setting)
     {
         await (await StartAsync("")).DisposeAsync();
-        if (header is not null)
-            SetHeader(header);
+        SetHeader("#\n#Thu Jan 01 00:00:00 UTC 2026\n");
 
         await using var broker = await StartAsync($"{KafkaKeys} {setting}");
 
-        Assert.Equal(isActive, _disk.DirectoryExists("/remote"));
-    }
-
-    [Fact]
-    public async Task A_node_that_has_tiered_continues_whichever_tool_formatted_it()
-    {
-        await (await StartAsync(KafkaKeys)).DisposeAsync();
-        SetHeader(ApacheKafka);
-        var loggers = new RecordingLogger();
-
-        await (await StartAsync(KafkaKeys, loggers)).DisposeAsync();
-
-        Assert.DoesNotContain(loggers.Lines, line => line.Text.Contains("Tiered storage is off", StringComparison.Ordinal));
+        Assert.True(_disk.DirectoryExists("/remote"));
     }
 
     [Fact]

@@ -404,11 +404,10 @@ public sealed class LostRecordsTests
         cluster.RunUntil(() => cluster.Partition.Leader == 1, TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>Version 0.2.0 sends nominations without a report.</summary>
     [Theory]
-    [InlineData(true, ErrorCode.None)]
-    [InlineData(false, ErrorCode.InvalidRequest)]
-    public void AlterPartition_accepts_a_leader_nomination_only_for_an_offline_partition(bool isOffline, ErrorCode expected)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void AlterPartition_without_a_report_is_accepted_only_from_the_leader(bool isOffline)
     {
         var cluster = new DedicatedCluster(2).Begin();
         if (isOffline)
@@ -434,8 +433,7 @@ public sealed class LostRecordsTests
                 Topics = [topic],
             }
         );
-        Assert.Equal(expected, response.Topics[0].Partitions[0].ErrorCode);
-        cluster.RunUntil(() => cluster.Partition.Leader == (isOffline ? 2 : 1), ShortWait);
+        Assert.Equal(ErrorCode.InvalidRequest, response.Topics[0].Partitions[0].ErrorCode);
     }
 
     [Theory]

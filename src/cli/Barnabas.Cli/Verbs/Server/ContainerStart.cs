@@ -158,7 +158,7 @@ internal static class ContainerStart
     // The role was unknown when the process read its options, so a variable such as SCHEMA_REGISTRY_OPTS was not applied.
     private static void ApplyJvmOptions(ContainerSetup setup)
     {
-        JvmSecurityProperties.Check(setup.Jvm, setup.Host.Variables.GetValueOrDefault(JvmSecurityProperties.IgnoreVariable));
+        JvmSecurityProperties.Check(setup.Jvm);
         setup.Jvm.ApplyToProcess();
     }
 

@@ -319,7 +319,7 @@ public sealed class JdbcSinkTask : SinkTask
                 + $"backlog must be skipped. {DescribeSkip(record, records)}";
         }
 
-        // Without an explicit limit, only the wait for a parent row ends.
+        // Unless max.retries is set, a write is retried indefinitely. A foreign key violation is always limited, because the parent row may never arrive.
         var isLimited = _config!.Values.IsGiven("max.retries") || WriteFailures.ViolatesForeignKey(error);
         if (isLimited && !isEarly && _retriesLeft-- <= 0)
             throw new ConnectException($"Writing to {tables} failed after {_config!.Values.GetInt("max.retries")} retries: {reason}", error);

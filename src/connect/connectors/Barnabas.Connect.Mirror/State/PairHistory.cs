@@ -43,7 +43,7 @@ internal sealed record PairHistory(TopicDirection Direction, FlowHistory Own, Fl
             var role => role,
         };
 
-    /// <summary>Whether the opposite flow has copied this flow's records despite its handover, as Barnabas 0.1.0 does.</summary>
+    /// <summary>Whether the stored indexes show that the opposite flow has copied this flow's records despite its handover.</summary>
     public bool IsOverrun =>
         Direction.IsHandedOver && Own.Start is { } start && start.Generation == Direction.Opposite!.HandoverGeneration && Opposite?.CopiedEnd > start.Target;
 }

@@ -13,7 +13,7 @@ public sealed class MqttSourceConnector : SourceConnector
     internal const string TopicKey = "kafka.topic";
     internal const string CleanKey = "mqtt.clean.session.enabled";
 
-    // Only in task configurations. FiltersKey holds the task's share, which is all that a worker of an earlier release reads.
+    // Only in task configurations. FiltersKey holds the task's share. Persistent sessions are assigned from all filters instead.
     internal const string AllFiltersKey = "mqtt.task.all.topics";
     internal const string TaskCountKey = "mqtt.task.count";
 

@@ -5,7 +5,7 @@ namespace Barnabas.Broker.Tests.Replication.Elections;
 /// <summary>Checks the election of a leader in every <see cref="ElectionState"/>.</summary>
 public sealed class ElectionEnumerationTests
 {
-    private static readonly Lazy<(ElectionState State, int Leader)[]> s_outcomes = new(() => Run(usesReports: true));
+    private static readonly Lazy<(ElectionState State, int Leader)[]> s_outcomes = new(() => [.. All.Select(state => (state, new ElectionModel(state).Run()))]);
     private static readonly Lazy<Dictionary<ElectionState, int>> s_previousLeaders = new(ReadPreviousLeaders);
 
     [Fact]
@@ -17,14 +17,6 @@ public sealed class ElectionEnumerationTests
     [LongScenario]
     public void Unclean_elections_differ_from_version_0_2_0_only_by_choosing_a_log_that_is_at_least_as_complete() =>
         Check((state, leader) => state.IsUnclean && leader != s_previousLeaders.Value[state], IsAtLeastAsCompleteAsBefore);
-
-    [Fact]
-    [LongScenario]
-    public void Assignments_and_nominations_without_reports_choose_the_same_leader_as_version_0_2_0_unless_an_unclean_election_has_waited()
-    {
-        foreach (var (state, leader) in Run(usesReports: false).Where(outcome => outcome.Leader != s_previousLeaders.Value[outcome.State]))
-            Assert.True(state.Trigger == Trigger.AutomaticUnclean && IsAtLeastAsCompleteAsBefore(state, leader), $"{state} elects {leader}");
-    }
 
     [Fact]
     public void Safety_a_leader_always_has_an_available_log() => Check((_, leader) => leader > 0, (state, leader) => state.EndOf(leader) is not null);
@@ -99,8 +91,6 @@ public sealed class ElectionEnumerationTests
             (state, _) => state.Trigger == Trigger.AutomaticUnclean && Brokers.Any(broker => state.CommittedRecordsOf(broker) > 0),
             (_, leader) => leader > 0
         );
-
-    private static (ElectionState State, int Leader)[] Run(bool usesReports) => [.. All.Select(state => (state, new ElectionModel(state, usesReports).Run()))];
 
     // The file has one line per membership, min.insync.replicas and trigger, with one character per combination of replicas: the leader, or a period.
     private static Dictionary<ElectionState, int> ReadPreviousLeaders()

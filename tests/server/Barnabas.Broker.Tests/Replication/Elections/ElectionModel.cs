@@ -32,16 +32,13 @@ internal sealed class ElectionModel
 
     private readonly ElectionState _state;
     private readonly ControllerState _controller;
-    private readonly bool _usesReports;
     private readonly Dictionary<int, LogReport> _reports = [];
     private PartitionRegistration _partition;
     private bool _awaitsReports;
 
-    /// <param name="state">The initial state.</param>
-    /// <param name="usesReports">False if the brokers or the controller have version 0.2.0, so that only assignments and nominations take effect.</param>
-    public ElectionModel(ElectionState state, bool usesReports)
+    public ElectionModel(ElectionState state)
     {
-        (_state, _controller, _usesReports) = (state, ControllerOf(state), usesReports);
+        (_state, _controller) = (state, ControllerOf(state));
         _partition = new()
         {
             Replicas = ElectionState.Brokers,
@@ -128,19 +125,11 @@ internal sealed class ElectionModel
         foreach (var (report, facts) in views)
         {
             var broker = report.BrokerId;
-            if (_usesReports)
-            {
-                _reports[broker] = report;
-                Apply(Change());
-            }
+            _reports[broker] = report;
+            Apply(Change());
             if (facts.IsBehind(broker) is { } isBehind)
                 states[broker] = states[broker].AfterComparison(isBehind, facts.AreAllLogsEmpty);
             Assign(broker, states[broker].Assignment(before.Directory(broker), isAssignedOnline: true));
-        }
-        foreach (var (_, facts) in views.TakeWhile(_ => !_usesReports && _partition == before))
-        {
-            if (facts.ChooseLeader(Election.Online).Leader is { } nominee)
-                Apply(Change() with { Election = Election.Online, Nominee = nominee.BrokerId });
         }
         return _partition != before && !_partition.HasLeader;
     }

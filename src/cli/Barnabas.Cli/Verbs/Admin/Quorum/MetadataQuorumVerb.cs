@@ -5,7 +5,6 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Protocol;
 using Barnabas.Server;
-using Barnabas.Storage.Disks;
 
 namespace Barnabas.Cli.Verbs.Admin.Quorum;
 
@@ -82,7 +81,7 @@ internal sealed class MetadataQuorumVerb : Verb
             || !Uuid.TryParse(idText, out var directoryId)
         )
             throw new VerbException($"No directory id found in {directory}");
-        var host = (await NodeAddresses.ResolveAsync(config, new PhysicalDisk(), context.Stop)).Config.HostName;
+        var host = (await NodeSockets.WithHostNameAsync(config, context.Stop)).HostName;
         var endpoints = config
             .AdvertisedControllerListeners.Select(listener => new QuorumEndpoint(
                 listener.ListenerName,

@@ -48,7 +48,7 @@ internal static class EmbeddedProxy
         ClientEnvironment clients
     )
     {
-        if (NodeConsoleAccess.Of(config, isOptedIn: false) is not { } access)
+        if (NodeConsoleAccess.Of(config) is not { } access)
             return Fail(
                 "The node is secured, and no listener accepts SCRAM or PLAIN without a client certificate. Run kafka-rest-start with its own credentials."
             );

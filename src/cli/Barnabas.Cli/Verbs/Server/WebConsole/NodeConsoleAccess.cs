@@ -5,7 +5,7 @@ namespace Barnabas.Cli.Verbs.Server.WebConsole;
 
 /// <summary>
 /// Decides how the console of a node connects to the cluster. On a secured node, users sign in with their own passwords. The node's key store, its SASL login,
-/// an unauthenticated listener and in-process data are used only if <see cref="OptInKey"/> is true.
+/// an unauthenticated listener and in-process data are never used for them.
 /// </summary>
 /// <param name="Listener">The name of the listener that the console connects to.</param>
 /// <param name="Properties">The client properties, without <c>bootstrap.servers</c>.</param>
@@ -13,19 +13,14 @@ namespace Barnabas.Cli.Verbs.Server.WebConsole;
 /// <param name="Notice">A line for the start output, or null if the node is not secured.</param>
 internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<string, string> Properties, bool MayReadNodeState, string? Notice)
 {
-    public const string OptInKey = "barnabas.console.use.node.credentials";
-
     public const string DisabledReason =
         "the node is secured, and users cannot sign in because no listener accepts SCRAM or PLAIN without a client certificate. "
-        + $"Run barnabas console --command-config FILE, or set {OptInKey}=true to give every console user the node's permissions";
+        + "Run barnabas console --command-config FILE";
 
     private static readonly string[] PasswordMechanisms = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
 
     /// <returns>Null if the node must not run a console.</returns>
-    public static NodeConsoleAccess? Of(BrokerConfig config) => Of(config, config.GetBoolean(OptInKey));
-
-    /// <returns>Null if the node is secured and users cannot sign in, unless <paramref name="isOptedIn"/> allows the node's own credentials.</returns>
-    public static NodeConsoleAccess? Of(BrokerConfig config, bool isOptedIn)
+    public static NodeConsoleAccess? Of(BrokerConfig config)
     {
         var listeners = config.AdvertisedBrokerListeners;
         var isSecured =
@@ -40,21 +35,18 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
         }
 
         var signIn = listeners
-            .Where(listener => PasswordMechanismsOf(config, listener).Count > 0 && (isOptedIn || !RequiresCertificate(config, listener)))
+            .Where(listener => PasswordMechanismsOf(config, listener).Count > 0 && !RequiresCertificate(config, listener))
             .OrderBy(listener => listener.ListenerName == config.InterBrokerListenerName)
             .FirstOrDefault();
-        if (signIn is not null)
-        {
-            var properties = ClientProperties(config, signIn, withKeyStore: isOptedIn);
-            if (PasswordMechanismsOf(config, signIn) is [var only])
-                properties["sasl.mechanism"] = only;
-            var notice = $"users sign in with their own Kafka credentials on listener {signIn.ListenerName} ({OptInKey}={(isOptedIn ? "true" : "false")})";
-            return new(signIn.ListenerName, properties, isOptedIn, notice);
-        }
-        return isOptedIn ? OfNode(config) : null;
+        if (signIn is null)
+            return null;
+        var properties = ClientProperties(config, signIn, withKeyStore: false);
+        if (PasswordMechanismsOf(config, signIn) is [var only])
+            properties["sasl.mechanism"] = only;
+        return new(signIn.ListenerName, properties, MayReadNodeState: false, $"users sign in with their own Kafka credentials on listener {signIn.ListenerName}");
     }
 
-    /// <summary>Access with the node's own identity, on the inter-broker listener.</summary>
+    /// <summary>Access with the node's own identity, on the inter-broker listener. Only for the node's own requests.</summary>
     public static NodeConsoleAccess OfNode(BrokerConfig config)
     {
         var listeners = config.AdvertisedBrokerListeners;
@@ -62,8 +54,7 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
         var borrowed = ClientProperties(config, own, withKeyStore: true);
         if (IsSasl(own))
             AddNodeLogin(config, own, borrowed);
-        var warning = $"WARNING: everyone who can reach the console has this node's permissions on listener {own.ListenerName} ({OptInKey}=true)";
-        return new(own.ListenerName, borrowed, MayReadNodeState: true, warning);
+        return new(own.ListenerName, borrowed, MayReadNodeState: true, null);
     }
 
     private static bool IsSasl(Endpoint listener) => listener.SecurityProtocol is SecurityProtocol.SaslPlaintext or SecurityProtocol.SaslSsl;
