@@ -9,11 +9,9 @@ updates:
       nuget:
         update-types: [minor, patch]
     ignore:
-      # The libraries depend on the lowest versions that work (Directory.Packages.props). tools/audit.sh reports advisories for them.
+      # MySQL has no provider for a later major version of EF Core (Directory.Packages.props).
       - dependency-name: Microsoft.EntityFrameworkCore.Relational
-      - dependency-name: Microsoft.Extensions.*
-      - dependency-name: OpenTelemetry.Api.ProviderBuilderExtensions
-      - dependency-name: System.IO.Hashing
+        update-types: [version-update:semver-major]
       # Later versions require a fee from commercial users.
       - dependency-name: JsonPath.Net
       # A source generator cannot use a newer compiler API than that of the oldest supported SDK.
