@@ -46,7 +46,7 @@ lay_out() { # lay_out FOLDER
   step "copying the launchers, configuration and documentation"
   mkdir -p "$1/libexec"
   echo "$build_time" > "$1/libexec/build-stamp"
-  tar -cf - --exclude='.build*' bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
+  tar -cf - bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
     README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
   tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"
   # Files are listed because tar fails if a concurrent build changes a directory that it is reading.
@@ -84,7 +84,7 @@ add_pages() { # add_pages LIBEXEC
     rm -f .build/console/stamp
     # MSBuild does not notice a change of the compression level.
     rm -rf src/console/Barnabas.WebConsole.Pages/obj/Release/*/compressed/publish
-    home=$root BARNABAS_BUILD_IN_PLACE=1 _BlazorBrotliCompressionLevel=${uncompressed:+Fastest} sh bin/.build-pages.sh
+    home=$root BARNABAS_BUILD_IN_PLACE=1 _BlazorBrotliCompressionLevel=${uncompressed:+Fastest} sh tools/checkout/pages.sh
     mkdir "$work/pages"
     cp -R .build/console/wwwroot "$work/pages/"
     find "$work/pages" -type f -exec chmod 644 {} +

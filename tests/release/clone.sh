@@ -21,4 +21,4 @@ bin/barnabas --version | grep -F "commit $(git rev-parse HEAD | cut -c1-8)"
 echo hello | bin/kafka-console-producer.sh --bootstrap-server "localhost:$port" --topic hello-kafka
 bin/kafka-console-consumer.sh --bootstrap-server "localhost:$port" --topic hello-kafka --from-beginning --max-messages 1 | grep -x hello
 # Waits for the background build of the console's pages.
-home=$clone sh bin/.build-pages.sh
+home=$clone sh tools/checkout/pages.sh

@@ -27,7 +27,7 @@ provide_program() {
   fi
   if [ -z "$quick$packaging${BARNABAS_DISTRIBUTION:-}" ] && is_selected "$system_projects|$process_projects"; then
     # Without the pages, the first node that a test starts would build them.
-    { BARNABAS_BUILD_ONLY=1 bin/barnabas && home=$PWD sh bin/.build-pages.sh; } > "$work/build.log" 2>&1 || fail_build "$work/build.log"
+    { BARNABAS_BUILD_ONLY=1 bin/barnabas && home=$PWD sh tools/checkout/pages.sh; } > "$work/build.log" 2>&1 || fail_build "$work/build.log"
   fi
 }
 

@@ -18,7 +18,12 @@ internal static class NodeConfiguration
     /// <param name="jvm">The JVM options, which name the JAAS file.</param>
     /// <param name="replacesOpenZooKeeper">Whether the node's controller replaces a ZooKeeper service that is known to accept unauthenticated clients.</param>
     /// <exception cref="ConfigException">The configuration is invalid, or a security setting would have no effect.</exception>
-    public static BrokerConfig Create(IReadOnlyDictionary<string, string> configured, IReadOnlyDictionary<string, string> defaults, JvmOptions jvm, bool replacesOpenZooKeeper = false)
+    public static BrokerConfig Create(
+        IReadOnlyDictionary<string, string> configured,
+        IReadOnlyDictionary<string, string> defaults,
+        JvmOptions jvm,
+        bool replacesOpenZooKeeper = false
+    )
     {
         var properties = new Dictionary<string, string>(defaults, StringComparer.Ordinal);
         foreach (var (key, value) in configured)
@@ -40,8 +45,7 @@ internal static class NodeConfiguration
     }
 
     /// <summary>Whether the node's security settings forbid a PLAINTEXT controller listener that Barnabas configured automatically.</summary>
-    public static bool RejectsUnsecuredController(BrokerConfig config, JvmOptions jvm) =>
-        SecuritySettingOf(config, LoginFile.Read(jvm)) is not null;
+    public static bool RejectsUnsecuredController(BrokerConfig config, JvmOptions jvm) => SecuritySettingOf(config, LoginFile.Read(jvm)) is not null;
 
     private static void CheckDefaultListeners(BrokerConfig config, IReadOnlyDictionary<string, IReadOnlyList<JaasEntry>>? logins)
     {

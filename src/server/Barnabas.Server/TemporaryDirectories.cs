@@ -31,17 +31,14 @@ internal static class TemporaryDirectories
             if (name == ".." || Path.GetPathRoot(root) != Path.GetPathRoot(path))
                 continue;
             var top = name == "." ? root : Path.Combine(root, name);
-            return MountTable
-                .MountPoints(mounted)
-                .Any(point => point != root && MountTable.Contains(top, point) && MountTable.Contains(point, path))
+            return MountTable.MountPoints(mounted).Any(point => point != root && MountTable.Contains(top, point) && MountTable.Contains(point, path))
                 ? null
                 : top;
         }
         return null;
     }
 
-    private static string? FindTopLevel(string directory) =>
-        FindTopLevel(Resolve(directory), Roots.Select(Resolve), MountTable.Read(MountTable.Mounted) ?? []);
+    private static string? FindTopLevel(string directory) => FindTopLevel(Resolve(directory), Roots.Select(Resolve), MountTable.Read(MountTable.Mounted) ?? []);
 
     // A failed disk must not keep the node from starting on its other directories.
     private static string Resolve(string path) => Path.TrimEndingDirectorySeparator(HostState.Try(() => MountTable.Resolve(path)) ?? path);

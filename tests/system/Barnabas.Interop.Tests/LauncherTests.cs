@@ -9,19 +9,20 @@ public sealed class LauncherTests : IDisposable
 
     public LauncherTests()
     {
-        string[] scripts = ["barnabas", ".build.sh", ".build-lock.sh", ".build-precompile.sh"];
-        foreach (
-            var file in scripts
-                .Select(name => $"bin/{name}")
-                .Concat([
-                    "global.json",
-                    "release.globalconfig",
-                    "Directory.Build.props",
-                    "src/Directory.Build.props",
-                    "tools/compiler-settings.sh",
-                    "tools/precompile/Precompile.csproj",
-                ])
-        )
+        string[] files =
+        [
+            "bin/barnabas",
+            "global.json",
+            "release.globalconfig",
+            "Directory.Build.props",
+            "src/Directory.Build.props",
+            "tools/checkout/build.sh",
+            "tools/checkout/lock.sh",
+            "tools/checkout/precompile.sh",
+            "tools/compiler-settings.sh",
+            "tools/precompile/Precompile.csproj",
+        ];
+        foreach (var file in files)
             File.Copy(Path.Combine(Distribution.Checkout, file), NewFile(file));
         File.WriteAllText(
             NewFile("src/cli/Barnabas.Cli/Barnabas.Cli.csproj"),

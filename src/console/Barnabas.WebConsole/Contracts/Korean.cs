@@ -58,8 +58,7 @@ internal static class Korean
             ["Retention"] = "보존",
             ["Size of all replicas"] = "전체 복제본 크기",
             ["Source topic"] = "소스 토픽",
-            ["The flow has not reported its state."] =
-                "플로가 상태를 보고하지 않았습니다.",
+            ["The flow has not reported its state."] = "플로가 상태를 보고하지 않았습니다.",
             ["The flow is not running. Its last report was {0} ago."] = "플로가 실행 중이 아닙니다. 마지막 보고는 {0} 전입니다.",
             ["The flow is running."] = "플로가 실행 중입니다.",
             ["The flow's offset index is offline:"] = "플로의 오프셋 인덱스가 오프라인입니다:",

@@ -34,7 +34,11 @@ internal static partial class FormationLogMessages
     )]
     public static partial void OnlyItselfListed(ILogger logger, int nodeId, string controllers);
 
-    [LoggerMessage(3406, LogLevel.Warning, "Failed to write {Path}, which keeps the node from formatting an unmounted disk: {Reason}. Set barnabas.membership.dir to a writable directory")]
+    [LoggerMessage(
+        3406,
+        LogLevel.Warning,
+        "Failed to write {Path}, which keeps the node from formatting an unmounted disk: {Reason}. Set barnabas.membership.dir to a writable directory"
+    )]
     public static partial void RecordNotStored(ILogger logger, string path, string reason);
 
     [LoggerMessage(

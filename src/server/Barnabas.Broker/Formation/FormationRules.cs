@@ -87,7 +87,7 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter)
                 $"Node {contact.NodeId} of cluster {contact.ClusterId} uses this address as a controller, so a new cluster here would be a second one. "
                     + "If this node's disk is not mounted, mount it. To create a new cluster, stop the nodes of the old one and restart this node"
             )
-        : new FormationStep.Create();
+            : new FormationStep.Create();
 
     private static string Addresses(IEnumerable<Peer> peers) => string.Join(",", peers.Select(peer => peer.Address));
 }

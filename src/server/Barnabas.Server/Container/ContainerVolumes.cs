@@ -66,8 +66,7 @@ internal static class ContainerVolumes
         if ((!isDefault && !(directories is [var only] && IsWithin(only, TemporaryDirectory))) || candidates.Count > 1)
         {
             throw new HostException(
-                $"{problem}, so the data would be lost with the container. "
-                    + "Set KAFKA_LOG_DIRS to a directory in the volume, or remove the volume"
+                $"{problem}, so the data would be lost with the container. " + "Set KAFKA_LOG_DIRS to a directory in the volume, or remove the volume"
             );
         }
         configured["log.dirs"] = candidates[0];

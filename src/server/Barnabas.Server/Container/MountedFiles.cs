@@ -57,8 +57,7 @@ internal static class MountedFiles
     }
 
     /// <summary>Returns the path of a file in one of Bitnami's configuration directories, or null.</summary>
-    public static string? FindBitnami(ContainerHost host, string name) =>
-        Array.Find(BitnamiPaths(host, name), host.Exists);
+    public static string? FindBitnami(ContainerHost host, string name) => Array.Find(BitnamiPaths(host, name), host.Exists);
 
     /// <summary>Returns the mounted file that Bitnami's image would have copied to the path, or null.</summary>
     public static string? Relocate(ContainerHost host, string path) =>

@@ -68,8 +68,7 @@ internal static class JvmSecurityProperties
         if (unsupported.Count == 0)
             return;
         throw new HostException(
-            $"Unsupported JVM security option: {string.Join(", ", unsupported.Select(property => $"{property}{HintFor(property.Name)}"))}. "
-                + "Remove it."
+            $"Unsupported JVM security option: {string.Join(", ", unsupported.Select(property => $"{property}{HintFor(property.Name)}"))}. " + "Remove it."
         );
     }
 

@@ -72,9 +72,7 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
 
         var run = await VerbRun.RunAsync("kafka-server-start", file, "--check");
 
-        const string ignored =
-            $"rlmm.config.remote.log.metadata.consume.wait.ms, rsm.config.key.prefix, "
-            + $"{Storage}aws.checksum.check.enabled";
+        const string ignored = $"rlmm.config.remote.log.metadata.consume.wait.ms, rsm.config.key.prefix, " + $"{Storage}aws.checksum.check.enabled";
         Assert.Equal((0, $"Warning: These settings have no effect on the built-in tiered storage: {ignored}."), (run.Status, run.Error.TrimEnd()));
         Assert.Equal(["PUT", "GET", "DELETE", "HEAD", "GET"], server.Requests.Select(request => request.Method));
         Assert.False(Directory.Exists(Data));

@@ -91,13 +91,13 @@ public sealed class ConsoleIdentityTests
         NodeConsoleAccess.Of(ConfigOf(interBroker, client, settings));
 
     private static BrokerConfig ConfigOf(string interBroker, string client, string settings) =>
-            BrokerConfig.Create(
-                Parse(
-                    "process.roles=broker,controller node.id=1 controller.listener.names=CONTROLLER controller.quorum.voters=1@localhost:9093 "
-                        + "listeners=INTERNAL://localhost:9091,CLIENT://localhost:9092,CONTROLLER://localhost:9093 inter.broker.listener.name=INTERNAL "
-                        + $"listener.security.protocol.map=INTERNAL:{interBroker},CLIENT:{client},CONTROLLER:PLAINTEXT "
-                        + $"ssl.keystore.location=node-key ssl.key.password=node "
-                        + $"ssl.truststore.location=trust listener.name.client.ssl.truststore.location=client-trust {settings}"
-                )
-            );
+        BrokerConfig.Create(
+            Parse(
+                "process.roles=broker,controller node.id=1 controller.listener.names=CONTROLLER controller.quorum.voters=1@localhost:9093 "
+                    + "listeners=INTERNAL://localhost:9091,CLIENT://localhost:9092,CONTROLLER://localhost:9093 inter.broker.listener.name=INTERNAL "
+                    + $"listener.security.protocol.map=INTERNAL:{interBroker},CLIENT:{client},CONTROLLER:PLAINTEXT "
+                    + $"ssl.keystore.location=node-key ssl.key.password=node "
+                    + $"ssl.truststore.location=trust listener.name.client.ssl.truststore.location=client-trust {settings}"
+            )
+        );
 }

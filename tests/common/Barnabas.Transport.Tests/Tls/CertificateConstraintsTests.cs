@@ -77,7 +77,7 @@ public sealed class CertificateConstraintsTests
             [1]
         );
 
-    private TlsContext Server() => Context([.. _root.Issue("broker").KeyStore, .. _root.TrustStore, Required]);
+    private TlsContext Server(params (string, string)[] more) => Context([.. _root.Issue("broker").KeyStore, .. _root.TrustStore, Required, .. more]);
 
     private TlsContext Client(TestCertificate own) => Context([.. own.KeyStore, .. _root.TrustStore]);
 

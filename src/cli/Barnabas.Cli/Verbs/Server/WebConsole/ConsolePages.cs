@@ -21,7 +21,7 @@ internal static class ConsolePages
     /// <summary>In a source checkout, builds missing or outdated pages in the background at the lowest CPU priority.</summary>
     public static void BuildInBackground(VerbContext context)
     {
-        var script = Path.Combine(context.Home, "bin", ".build-pages.sh");
+        var script = Path.Combine(context.Home, "tools", "checkout", "pages.sh");
         if (Directory.Exists(Packaged(context)) || !File.Exists(script) || OperatingSystem.IsWindows())
             return;
         var start = new ProcessStartInfo("nice");

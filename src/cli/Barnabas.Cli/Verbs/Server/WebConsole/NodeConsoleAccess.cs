@@ -43,7 +43,12 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
         var properties = ClientProperties(config, signIn, withKeyStore: false);
         if (PasswordMechanismsOf(config, signIn) is [var only])
             properties["sasl.mechanism"] = only;
-        return new(signIn.ListenerName, properties, MayReadNodeState: false, $"users sign in with their own Kafka credentials on listener {signIn.ListenerName}");
+        return new(
+            signIn.ListenerName,
+            properties,
+            MayReadNodeState: false,
+            $"users sign in with their own Kafka credentials on listener {signIn.ListenerName}"
+        );
     }
 
     /// <summary>Access with the node's own identity, on the inter-broker listener. Only for the node's own requests.</summary>

@@ -1,6 +1,6 @@
-# Sourced by bin/barnabas: compiles src/cli/Barnabas.Cli into .build/cli, once for all concurrent callers. .build-precompile.sh adds the machine code.
+# Sourced by bin/barnabas: compiles src/cli/Barnabas.Cli into .build/cli, once for all concurrent callers. precompile.sh adds the machine code.
 mkdir -p "$build" || exit 1
-. "$home/bin/.build-lock.sh"
+. "$home/tools/checkout/lock.sh"
 lock "$build/lock"
 trap 'rm -rf "$build/lock"' EXIT
 trap 'exit 130' INT TERM

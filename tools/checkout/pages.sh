@@ -7,7 +7,7 @@ pages_are_old() {
 }
 if pages_are_old; then
   mkdir -p "$pages" || exit 1
-  . "$home/bin/.build-lock.sh"
+  . "$home/tools/checkout/lock.sh"
   lock "$pages/lock"
   trap 'rm -rf "$pages/lock"' EXIT
   trap 'exit 130' INT TERM

@@ -1,12 +1,12 @@
 #!/bin/sh
 # Replaces the assemblies in .build/cli/current with precompiled (ReadyToRun) ones, which start several times faster.
 # The build's file "precompile" exists until then, and contains the error if the last attempt failed.
-# usage: .build-precompile.sh CHECKOUT [--wait]
+# usage: precompile.sh CHECKOUT [--wait]
 #   --wait  Waits for a precompilation that is already in progress, instead of exiting.
 home=$1
 work=$home/.build/cli/precompile
-# shellcheck source=bin/.build-lock.sh
-. "$home/bin/.build-lock.sh"
+# shellcheck source=tools/checkout/lock.sh
+. "$home/tools/checkout/lock.sh"
 # shellcheck source=tools/compiler-settings.sh
 . "$home/tools/compiler-settings.sh"
 mkdir -p "$work" || exit 1
