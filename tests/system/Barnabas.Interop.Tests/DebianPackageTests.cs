@@ -118,14 +118,14 @@ public sealed class DebianPackageTests
             barnabas topics create orders --partitions 2 > created; stop first
             sed -i '$s|,/opt/disk||' /etc/barnabas/server.properties
             service | grep -om 1 'has data in /opt/disk'
-            BARNABAS_IN_CONTAINER=true $(value ExecStart) 2>&1 | grep -om 1 'To start anyway'
+            BARNABAS_IN_CONTAINER=true $(value ExecStart) 2>&1 | grep -v WARN | grep -om 1 'To abandon that directory'
             $(value ExecStart) > plain 2>&1 &
             stop plain; grep -c 'WARN.*has data in /opt/disk' plain
             cat notified
             """
         );
 
-        Assert.Equal("has data in /opt/disk\nTo start anyway\n1\nbound\nREADY=1\n", output);
+        Assert.Equal("has data in /opt/disk\nTo abandon that directory\n1\nbound\nREADY=1\n", output);
     }
 
     [Fact]
