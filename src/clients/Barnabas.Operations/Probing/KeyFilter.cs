@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace Barnabas.Operations.Probing;
 
@@ -10,37 +12,39 @@ public sealed class KeyFilter(string text)
     private readonly byte[] _text = Encoding.UTF8.GetBytes(text);
 
     /// <summary>Whether a key is the text itself, its JSON string, or an envelope with that payload.</summary>
-    public bool Matches(ReadOnlySpan<byte> key)
+    public bool Matches(ReadOnlySpan<byte> key) =>
+        key.SequenceEqual(_text) || (TryUnwrap(key, out var inner) && inner is not null && inner.AsSpan().SequenceEqual(_text));
+
+    /// <summary>Removes the quotes or the envelope that <c>JsonConverter</c> adds to a key. Returns false if the key has neither.</summary>
+    /// <param name="key">The stored key.</param>
+    /// <param name="inner">The contents of a string, or else the payload's JSON, in UTF-8. Null if the payload is null.</param>
+    public static bool TryUnwrap(ReadOnlySpan<byte> key, out byte[]? inner)
     {
-        if (key.SequenceEqual(_text))
-            return true;
-        if (key is not [(byte)'"', .., (byte)'"'] && !key.StartsWith("{\"schema\":"u8))
+        inner = null;
+        if (!(key is [(byte)'"', .., (byte)'"'] || (key is [(byte)'{', ..] && key.IndexOf("\"payload\""u8) >= 0)) || !Utf8.IsValid(key))
             return false;
         try
         {
-            var reader = new Utf8JsonReader(key);
-            reader.Read();
-            if (reader.TokenType == JsonTokenType.StartObject)
-            {
-                reader.Read();
-                reader.Skip();
-                if (!reader.Read() || reader.TokenType != JsonTokenType.PropertyName || !reader.ValueTextEquals("payload"u8))
-                    return false;
-                reader.Read();
-            }
-            else if (reader.BytesConsumed < key.Length)
+            var json = JsonElement.Parse(key);
+            if (json.ValueKind == JsonValueKind.Object && !(HasSchema(json) && json.TryGetProperty("payload"u8, out json)))
                 return false;
-
-            if (reader.TokenType == JsonTokenType.String)
-                return reader.ValueTextEquals(_text);
-            var start = (int)reader.TokenStartIndex;
-            reader.Skip();
-            return key[start..(int)reader.BytesConsumed].SequenceEqual(_text);
+            inner = json.ValueKind switch
+            {
+                JsonValueKind.Null => null,
+                JsonValueKind.String => Encoding.UTF8.GetBytes(json.GetString()!),
+                _ => JsonMarshal.GetRawUtf8Value(json).ToArray(),
+            };
+            return true;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            // The key only resembles JSON, and its bytes differ.
+            // The key only resembles JSON.
             return false;
         }
     }
+
+    private static bool HasSchema(JsonElement envelope) =>
+        envelope.GetPropertyCount() == 2
+        && envelope.TryGetProperty("schema"u8, out var schema)
+        && (schema.ValueKind == JsonValueKind.Null || (schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type"u8, out _)));
 }

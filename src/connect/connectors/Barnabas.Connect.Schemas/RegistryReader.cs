@@ -36,6 +36,10 @@ public sealed class RegistryReader : IDisposable
     /// <summary>Whether a key configures the connection to the registry. Unprefixed TLS settings belong to the Kafka clients.</summary>
     public static bool IsSetting(string key) => RegistryProperties.IsKnown(key) && !key.StartsWith("ssl.", StringComparison.Ordinal);
 
+    /// <summary>Returns a key or value without its schema ID, or null if neither its first bytes nor its header have one.</summary>
+    public static ReadOnlyMemory<byte>? FindPayload(ReadOnlyMemory<byte> data, ReadOnlyMemory<byte>? header) =>
+        SchemaId.TryRead(data, header.GetValueOrDefault().Span, out _, out var payload) ? payload : default(ReadOnlyMemory<byte>?);
+
     /// <summary>Decodes a key or value, whose schema ID is in its first bytes or in a header.</summary>
     /// <exception cref="DataException">The data is malformed, or the registry does not have its schema.</exception>
     /// <exception cref="Errors.DependencyException">The registry has failed.</exception>

@@ -52,6 +52,23 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
         Assert.Matches(expected, (await ConsumeAsync("avro", topic, 1, options.Split(' '))).Out);
     }
 
+    [Theory]
+    [InlineData("avro", "key.schema=\"string\"", "value.schema=\"int\"", "\"a\"\t1\n\"b\"\t2", "b", "2\n")]
+    [InlineData(
+        "protobuf",
+        "key.schema=syntax = \"proto3\"; message K { int32 id = 1; }",
+        "value.schema=syntax = \"proto3\"; message V { int32 n = 1; }",
+        "{\"id\":1}\t{}\n{\"id\":2}\t{\"n\":2}",
+        "{\"id\":2}",
+        "{\"n\":2}\n"
+    )]
+    public async Task A_key_is_selected_by_its_decoded_text(string format, string keySchema, string valueSchema, string lines, string key, string expected)
+    {
+        Assert.Equal(0, (await ProduceAsync(format, $"{format}-selected", lines, keySchema, valueSchema, "parse.key=true")).Status);
+
+        Assert.Equal(expected, (await ConsumeAsync(format, $"{format}-selected", 1, "--key", key)).Out);
+    }
+
     [Fact]
     public async Task A_record_name_strategy_uses_the_selected_Protobuf_message()
     {

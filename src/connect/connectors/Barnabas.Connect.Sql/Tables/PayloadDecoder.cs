@@ -6,6 +6,7 @@ using Barnabas.Connect.Data;
 using Barnabas.Connect.PlainJson;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Schemas;
+using Barnabas.Operations.Probing;
 
 namespace Barnabas.Connect.Sql.Tables;
 
@@ -20,7 +21,6 @@ internal readonly record struct Payload(ReadOnlyMemory<byte>? Bytes, bool IsText
 internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? registry, CancellationToken stop)
 {
     private const int MaxCachedSchemas = 64;
-    private const int GuidLength = 16;
 
     private readonly List<(byte[] Json, Schema? Schema, bool HasLogicalTypes)> _schemas = [];
     private JsonConverter? _converter;
@@ -35,8 +35,8 @@ internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? r
         try
         {
             var header = record.FindHeader(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8);
-            if (header is null && bytes.Span is not [0 or 1, _, _, _, _, ..])
-                return Read(bytes, null, unwraps: true);
+            if (header is null && (bytes.Span is [(byte)'{', ..] || RegistryReader.FindPayload(bytes, null) is null))
+                return isKey && !HasLogicalTypes(bytes.Span) ? ReadKey(bytes) : Read(bytes, null, unwraps: true);
             return registry is null
                 ? new(bytes, Problem: "the value seems to start with a schema ID, but no schema registry URL is set")
                 : ReadRegistered(registry, bytes, header);
@@ -47,21 +47,13 @@ internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? r
         }
     }
 
-    // JsonConverter without schemas writes a string key in quotes.
-    private static ReadOnlyMemory<byte>? FindString(ReadOnlyMemory<byte> json)
-    {
-        if (json.Span is not [(byte)'"', .., (byte)'"'])
-            return null;
-        var reader = new Utf8JsonReader(json.Span);
-        try
-        {
-            return reader.Read() && reader.BytesConsumed == json.Length ? Cell.Unquote(json) : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    // Only a converter can decode such values.
+    private static bool HasLogicalTypes(ReadOnlySpan<byte> json) => json.IndexOf("org.apache.kafka.connect.data."u8) >= 0;
+
+    private static Payload ReadKey(ReadOnlyMemory<byte> key) =>
+        !KeyFilter.TryUnwrap(key.Span, out var text) ? new(key, IsText: Utf8.IsValid(key.Span))
+        : text is null ? default
+        : new Payload(text, IsText: true);
 
     private Payload ReadRegistered(RegistryReader reader, ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte>? header)
     {
@@ -72,8 +64,7 @@ internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? r
         catch (DataException)
         {
             // A JSON Schema permits fields that it does not declare. Its converter has no place for them, but a table does.
-            var start = header is not null ? 0 : 1 + (bytes.Span[0] == 0 ? sizeof(int) : GuidLength);
-            if (start < bytes.Length && Read(bytes[start..], null, unwraps: false) is { IsObject: true } plain)
+            if (RegistryReader.FindPayload(bytes, header) is { } json && Read(json, null, unwraps: false) is { IsObject: true } plain)
                 return plain;
             throw;
         }
@@ -95,7 +86,7 @@ internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? r
         // Windows tools write a byte order mark, and C programs often send a string's terminating NUL.
         var json = (bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes).TrimEnd((byte)0);
         if (!Scanner.TryScan(json.Span))
-            return new((isKey && unwraps ? FindString(json) : null) ?? bytes, IsText: true);
+            return new(bytes, IsText: true);
         if (unwraps && Scanner.Current is [{ Name: "schema" or "payload" } first, { Name: "schema" or "payload" } second])
         {
             var (definition, payload) = first.Name == "schema" ? (first, second) : (second, first);
@@ -129,7 +120,7 @@ internal sealed class PayloadDecoder(string topic, bool isKey, RegistryReader? r
             _schemas.Clear();
         using var document = JsonDocument.Parse(definition, ConverterLimits.Json);
         var schema = JsonSchemas.Read(document.RootElement, new JsonValues(isDecimalNumeric: false, replacesNull: false));
-        _schemas.Add((definition.ToArray(), schema, definition.Span.IndexOf("org.apache.kafka.connect.data."u8) >= 0));
+        _schemas.Add((definition.ToArray(), schema, HasLogicalTypes(definition.Span)));
         return _schemas[^1];
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
 using Barnabas.Client;
@@ -53,13 +54,17 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
             {
                 if (record.Offset < batches.FirstOffset || record.Offset >= endOffset || !Times.Contains(record.Timestamp))
                     continue;
-                if (Key is not null && !(record.HasKey && Key.Matches(record.KeyBytes.Span)))
-                    continue;
+                var printable = new PrintableRecord(batches.TopicPartition, batch.TimestampType, record);
                 Count++;
-                _firstBuffered ??= (batches.TopicPartition, record.Offset);
                 try
                 {
-                    formatter.Write(new PrintableRecord(batches.TopicPartition, batch.TimestampType, record), _buffer);
+                    if (Key is not null && !HasKey(printable, Key))
+                    {
+                        Count--;
+                        continue;
+                    }
+                    _firstBuffered ??= (batches.TopicPartition, record.Offset);
+                    formatter.Write(printable, _buffer);
                 }
                 catch (Exception error) when (error is SchemaRegistryException or OperationCanceledException)
                 {
@@ -131,4 +136,7 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
             context.Error.WriteLine($"Unable to write to standard out, closing consumer.{(ExitCode == 0 ? "" : $" {_writeError.Message}")}");
         context.Error.WriteLine($"Processed a total of {Count} messages");
     }
+
+    private bool HasKey(in PrintableRecord record, KeyFilter filter) =>
+        record.Key is { } key && (filter.Matches(key.Span) || (formatter.DecodeKey(record) is { } text && filter.Matches(Encoding.UTF8.GetBytes(text))));
 }

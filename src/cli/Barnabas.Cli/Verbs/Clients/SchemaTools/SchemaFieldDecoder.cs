@@ -32,15 +32,21 @@ internal sealed class SchemaFieldDecoder(ToolProperties properties, string? clie
         if ((isKey ? record.Key : record.Value) is not { } data)
             return Format(_nullLiteral, _nullLiteral);
         var part = isKey ? "key" : "value";
-        var header = record.Headers.Where(header => header.Key == SchemaId.HeaderName(isKey)).Select(header => header.Value).LastOrDefault();
-        if (!SchemaId.TryRead(data, header.GetValueOrDefault().Span, out var id, out var payload))
-        {
-            throw new SerializationException(
+        var (json, id) = FindJson(record, data, isKey)
+            ?? throw new SerializationException(
                 $"Unknown magic byte! The {part} does not start with a schema ID. To print it as text, add --{part}-deserializer StringDeserializer."
             );
-        }
+        return Format(json, id.ToString());
+    }
 
-        var subject = $"{record.Partition.Topic}-{part}";
+    /// <summary>Decodes a record's key or value. Returns null if it has no schema ID.</summary>
+    /// <inheritdoc cref="Decode"/>
+    public (string Json, SchemaId Id)? FindJson(in PrintableRecord record, ReadOnlyMemory<byte> data, bool isKey)
+    {
+        var header = record.Headers.Where(header => header.Key == SchemaId.HeaderName(isKey)).Select(header => header.Value).LastOrDefault();
+        if (!SchemaId.TryRead(data, header.GetValueOrDefault().Span, out var id, out var payload))
+            return null;
+        var subject = $"{record.Partition.Topic}-{(isKey ? "key" : "value")}";
         try
         {
             var schema = _codec.GetAsync(id, subject, stop).GetAwaiter().GetResult().Schema;
@@ -48,7 +54,7 @@ internal sealed class SchemaFieldDecoder(ToolProperties properties, string? clie
             var json = schema is ProtobufSchema protobuf
                 ? protobuf.ToJson(protobuf.Decode(payload.Span), JsonStyle.Readable, _usesDeclaredNames)
                 : schema.DecodeToJson(payload, JsonStyle.Standard);
-            return Format(json, id.ToString());
+            return (json, id);
         }
         catch (SchemaRegistryException error) when (error.RegistryErrorCode == SchemaNotFound)
         {

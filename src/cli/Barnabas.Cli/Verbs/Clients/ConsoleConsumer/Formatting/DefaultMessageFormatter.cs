@@ -119,6 +119,9 @@ internal sealed class DefaultMessageFormatter : IMessageFormatter
         }
     }
 
+    public string? DecodeKey(in PrintableRecord record) =>
+        record.Key is not { } key ? null : _keyDecoder?.FindJson(record, key, isKey: true)?.Json ?? _keyDeserializer?.Invoke(key.Span);
+
     private void PutHeaders(IBufferWriter<byte> output, in PrintableRecord record)
     {
         var headers = record.Headers;
