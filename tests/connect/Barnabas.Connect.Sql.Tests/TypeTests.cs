@@ -93,6 +93,8 @@ public sealed class TypeTests
     [Theory]
     [InlineData("t > datetime('2027-01-10 07:00', '-1 hour')")]
     [InlineData("'2027-01-10 06:00' < r.t")]
+    [InlineData("d ->> 't' > datetime('2027-01-10 07:00', '-1 hour')")]
+    [InlineData("_value ->> '$.d.t' BETWEEN datetime('2027-01-10T16:00+09:00') AND datetime('2027-01-10 07:00')")]
     [InlineData("t BETWEEN '2027-01-10T15:00+09:00' AND '2027-01-11'")]
     public void A_field_that_is_ranked_against_a_time_is_a_time(string condition)
     {
@@ -104,7 +106,37 @@ public sealed class TypeTests
             ["1799557200000", "1799564400000"],
         ];
         foreach (var times in notations)
-            Assert.Equal([1L], ValuesOf(Run($"SELECT _offset FROM r WHERE {condition}", [.. times.Select(json => $$"""{"t":{{json}}}""")]).Output));
+            Assert.Equal(
+                [1L],
+                ValuesOf(Run($"SELECT _offset FROM r WHERE {condition}", [.. times.Select(json => $$$"""{"t":{{{json}}},"d":{"t":{{{json}}}}}""")]).Output)
+            );
+    }
+
+    [Theory]
+    [InlineData("t >= '2027-01-10'", "1799539199 1799539200")]
+    [InlineData("t >= date('2027-01-11', '-1 day')", "1799539199999 1799539200000")]
+    [InlineData("t >= '2027-01-10'", "\"1799539199\" \"1799539200\"")]
+    [InlineData("t >= '2027-01-10' AND t LIKE '%-10'", "\"2027-01-09\" \"2027-01-10\"")]
+    [InlineData("_value ->> 't' >= '2027-01-10'", "\"2027-01-09\" \"2027-01-10\"")]
+    public void A_date_ranks_against_epoch_times_and_against_text(string condition, string values) =>
+        Assert.Equal([1L], ValuesOf(Run($"SELECT _offset FROM r WHERE {condition}", [.. values.Split(' ').Select(json => $$"""{"t":{{json}}}""")]).Output));
+
+    [Theory]
+    [InlineData("'2027-01-10'")]
+    [InlineData("'2027-01-10T15:00+09:00'")]
+    public void A_nested_time_is_not_ranked_against_another_notation(string time) =>
+        Assert.Contains(
+            "in datetime()",
+            Assert.Throws<QueryException>(() => Run($"SELECT 1 FROM r WHERE d ->> 't' > {time}", ["""{"d":{"t":1799539200}}"""])).Message
+        );
+
+    [Fact]
+    public void A_record_that_does_not_fit_a_guessed_type_is_reported_with_the_remedy()
+    {
+        List<string> values = ["""{"device":101}""", """{"device":"oven"}"""];
+
+        Assert.Contains("declare device TEXT in the columns option", Assert.Single(Run("SELECT device FROM r", values).Lost));
+        Assert.Equal(["101", "oven"], ValuesOf(Run("SELECT device FROM r", values, columns: "device TEXT").Output));
     }
 
     [Theory]
@@ -122,10 +154,17 @@ public sealed class TypeTests
     private static object?[] ValuesOf(List<SourceRecord> output) =>
         [.. output.Select(record => (Struct)record.Value!).Select(row => row.Get(row.Schema.Fields[0]))];
 
-    private static (List<SourceRecord> Output, List<string> Lost) Run(string sql, List<string> values, string key = "")
+    private static (List<SourceRecord> Output, List<string> Lost) Run(string sql, List<string> values, string key = "", string columns = "")
     {
         List<string> lost = [];
-        var config = new SqlConfig(new Dictionary<string, string> { ["query"] = sql, ["topic"] = "out" });
+        var config = new SqlConfig(
+            new Dictionary<string, string>
+            {
+                ["query"] = sql,
+                ["topic"] = "out",
+                ["columns"] = columns,
+            }
+        );
         var context = new QueryContext(config, "id", new(1 << 20, TimeSpan.FromMinutes(1), TimeProvider.System), null, reason => Assert.Fail(reason), default)
         {
             Discard = lost.Add,
@@ -135,6 +174,8 @@ public sealed class TypeTests
             .. values.Select((value, offset) => new InputRecord(0, offset, 0, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value))),
         ];
         var sample = new RowReader("r", [], null, default);
+        sample.Read(records[0]);
+        sample.Select(context.Plan([], sample.Scanner.Fields));
         sample.Read(records[0]);
         using var query = new RecordQuery(context, context.Plan([], sample.Scanner.Fields), StoredTypes.None, []);
         records.ForEach(record => query.Add(record));

@@ -108,6 +108,20 @@ public sealed class WindowModelTests
     }
 
     [Fact]
+    public void Windows_that_are_stored_and_queried_in_parallel_keep_their_rows_and_order()
+    {
+        List<Reading> readings =
+        [
+            .. Enumerable.Range(0, 40_000).Select(id => new Reading(id, id % 2, Start, Start - (id % 7 * Size / 2), $"d{id % 2300}", id)),
+        ];
+        var run = new Simulation(readings, new(1), isExactlyOnce: true).Run(Start + Duration);
+
+        Assert.Equal(Compute(readings), Summarize(run.Rows));
+        Assert.Distinct(run.Rows);
+        Assert.Equal(run.Rows.OrderBy(row => row.Start), run.Rows);
+    }
+
+    [Fact]
     public void A_backlog_beyond_the_limit_closes_the_windows_that_a_whole_run_of_records_has_passed()
     {
         var tracker = new WindowTracker(new(Size, Grace, 1000) { MaxHeld = 50, RunLength = 10 }, WindowCheckpoint.Initial);
@@ -243,7 +257,7 @@ public sealed class WindowModelTests
 
         private void Poll(WindowQuery query)
         {
-            var ends = _logs.Select(log => (long)log.Count(reading => reading.Arrival <= _now)).ToList();
+            var ends = _logs.Select(log => log.FindLastIndex(reading => reading.Arrival <= _now) + 1L).ToList();
             if (query.CanWrite)
             {
                 Assert.Equal(query.Tracker.Checkpoint().Closed, new StoredOffset(Config, _stored).ReadCheckpoint().Closed);

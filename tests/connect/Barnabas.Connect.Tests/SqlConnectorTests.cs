@@ -74,6 +74,20 @@ public sealed class SqlConnectorTests
     }
 
     [Fact]
+    public async Task A_nested_value_keeps_its_inferred_type_across_a_restart()
+    {
+        await using var worker = await TestWorker.StartAsync(isDistributed: true);
+        await worker.WriteAsync("readings", """{"device":"a","d":{"from":"m","to":"z"}}""");
+        await worker.CreateAsync("moves", [.. Common, ("query", "SELECT device FROM readings WHERE d ->> 'from' < d ->> 'to'")]);
+        await worker.ReadAsync("out", 1);
+
+        await worker.RestartAsync();
+        await worker.WriteAsync("readings", """{"device":"b","d":{"from":"a","to":"c"}}""");
+
+        Assert.Equal(["""{"device":"a"}""", """{"device":"b"}"""], await worker.ReadAsync("out", 2));
+    }
+
+    [Fact]
     public async Task A_lost_record_is_counted_before_a_transaction_commits_past_it()
     {
         await using var worker = await TestWorker.StartAsync(

@@ -39,7 +39,19 @@ public sealed class QueryVerbTests(BrokerFixture broker) : IClassFixture<BrokerF
         var run = await QueryAsync("--csv", "SELECT max(t) AS t, sum(d ->> 't' > 90) AS hot, avg(_value ->> '$.d.h') AS h FROM quoted");
 
         Assert.Equal((0, "t,hot,h\n100.2,0,3\n"), (run.Status, run.Out));
-        Assert.Contains("1 record of quoted has NULL instead of a value: d is not JSON with a number at $.\"t\"", run.Error);
+        Assert.Contains("1 record of quoted has NULL instead of a value: d is not JSON with a REAL value at $.\"t\"", run.Error);
+    }
+
+    [Fact]
+    public async Task A_nested_value_is_ranked_and_sorted_with_the_type_of_a_field()
+    {
+        await WriteAsync("nested", """{"d":{"t":"error","n":"b"}}""", """{"d":{"t":20,"n":"c"}}""", """{"d":{"t":"100","n":"a"}}""");
+
+        var top = await QueryAsync("--csv", "SELECT max(d ->> 't') AS t, max(d ->> 'n') AS n FROM nested");
+        var sorted = await QueryAsync("--csv", "SELECT d ->> 'n' AS n FROM nested ORDER BY d ->> 't' DESC, 1 LIMIT 5");
+
+        Assert.Equal(("t,n\n100,c\n", "n\na\nc\nb\n"), (top.Out, sorted.Out));
+        Assert.All([top, sorted], run => Assert.Contains("1 record of nested has NULL instead of a value", run.Error));
     }
 
     [Fact]
@@ -112,6 +124,19 @@ public sealed class QueryVerbTests(BrokerFixture broker) : IClassFixture<BrokerF
         Assert.Equal("5\n6\n", (await broker.RunAsync("console-consumer", ["--topic", "times", .. range])).Out);
         Assert.Equal("0\n6\n8\n", (await broker.RunAsync("console-consumer", "--topic", "times", "--until", "now", "--key", "k0")).Out);
         Assert.Equal("9\n8\n", (await broker.RunAsync("console-consumer", "--topic", "times", "--since", $"{Noon + 8000}", "--max-messages", "2")).Out);
+        // The key k0 is the 16-bit integer 27440.
+        string[] decoded =
+        [
+            "--topic",
+            "times",
+            "--until",
+            "now",
+            "--key",
+            "27440",
+            "--key-deserializer",
+            "org.apache.kafka.common.serialization.ShortDeserializer",
+        ];
+        Assert.Equal("0\n6\n8\n", (await broker.RunAsync("console-consumer", decoded)).Out);
         Assert.Contains("cannot be used with a group", (await broker.RunAsync("console-consumer", "--topic", "times", "--key", "k0", "--group", "g")).Error);
         Assert.Contains("is not a time", (await QueryAsync("--since", "5", "SELECT 1")).Error);
         Assert.Equal(

@@ -64,10 +64,9 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
     {
         while (true)
         {
-            var columns = _tables.ToDictionary(table => table.Key, table => ColumnsOf(table.Value));
             try
             {
-                return QueryPlan.FindColumns(options.Sql, columns, _limits);
+                return QueryPlan.FindColumns(options.Sql, _tables.Keys, (name, uses) => ColumnsOf(_tables[name], uses), _limits);
             }
             catch (QueryException error) when (error.MissingTable is { } name && !_tables.ContainsKey(name))
             {
@@ -78,14 +77,16 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
                 if (_tables.Values.FirstOrDefault(table => !table.IsComplete) is { } sampled)
                     await ScanAsync(sampled, [], null, stop);
                 else if (!_tables.Values.Any(table => table.Rows.Count == 0 && QueryPlan.TryAssume(table.Assumed, name)))
-                    throw new QueryException($"no such column: {name}. {string.Join(' ', _tables.Select(table => Describe(table.Value, columns[table.Key])))}");
+                    throw new QueryException(
+                        $"no such column: {name}. {string.Join(' ', _tables.Values.Select(table => Describe(table, ColumnsOf(table, null))))}"
+                    );
             }
         }
     }
 
-    private List<Column> ColumnsOf(Table table)
+    private List<Column> ColumnsOf(Table table, Dictionary<(string, string), Use>? uses)
     {
-        var columns = _inference.ColumnsOf(table.Rows.Scanner.Fields, addsDeclared: _tables.Count == 1);
+        var columns = _inference.ColumnsOf(table.Rows.Scanner.Fields, uses, addsDeclared: _tables.Count == 1);
         return [.. table.Assumed.Where(assumed => !columns.Exists(column => column.HasName(assumed.Name))), .. columns];
     }
 
@@ -172,7 +173,7 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
                     + $"(first at partition {partition}, offset {offset})."
             );
         }
-        foreach (var column in ColumnsOf(table).Where(column => column.Name != column.Field))
+        foreach (var column in ColumnsOf(table, null).Where(column => column.Name != column.Field))
         {
             if (columns.Exists(read => read.HasName(column.Field) || read.Name == column.Name))
                 Warnings.Add($"The field {column.Field} of {table.Topic} is the column {Column.Display(column.Name)}, because another column has its name.");

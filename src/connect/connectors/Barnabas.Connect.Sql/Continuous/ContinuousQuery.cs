@@ -29,20 +29,22 @@ internal sealed record QueryContext(SqlConfig Config, string TopicId, QueryLimit
             KeepsIntegers = name => Config.Key.Contains(name, StringComparer.OrdinalIgnoreCase),
             IsOpenEnded = true,
         };
-        var columns = inference.ColumnsOf(fields, addsDeclared: true) is { Count: > 0 } found ? found : [Column.Metadata(ColumnSource.Offset)];
         try
         {
-            return QueryPlan.FindColumns(Config.Sql, new Dictionary<string, List<Column>> { [Config.Input] = columns }, Limits)[Config.Input];
+            return QueryPlan.FindColumns(Config.Sql, [Config.Input], (_, uses) => ColumnsOf(uses), Limits)[Config.Input];
         }
         catch (QueryException error) when (error.MissingColumn is { } name)
         {
             throw new QueryException(
-                $"no such column: {name}. {Column.Describe(Config.Input, columns.Union(Column.AllMetadata))} If a field has had no value yet, declare it in columns."
+                $"no such column: {name}. {Column.Describe(Config.Input, ColumnsOf([]).Union(Column.AllMetadata).DistinctBy(column => column.Name))} If a field has had no value yet, declare it in columns."
             )
             {
                 MissingColumn = name,
             };
         }
+
+        List<Column> ColumnsOf(Dictionary<(string, string), Use>? uses) =>
+            inference.ColumnsOf(fields, uses, addsDeclared: true) is { Count: > 0 } found ? found : [Column.Metadata(ColumnSource.Offset)];
     }
 }
 
@@ -69,23 +71,13 @@ internal abstract class ContinuousQuery(QueryContext context) : IDisposable
     public abstract void Dispose();
 
     protected static List<Column> FieldsOf(List<Column> columns) =>
-        [.. columns.Where(column => column.Source == ColumnSource.Field).Select(column => new Column(column.Field, column.Type))];
+        [
+            .. columns.Where(column => column.Source == ColumnSource.Field).Select(column => new Column(column.Field, column.Type)),
+            .. columns.SelectMany(column => column.NestedColumns.Select(nested => new Column(Column.NestedName(column.Field, nested.Name), nested.Type))),
+        ];
 
     protected static bool AreEqual(IReadOnlyDictionary<string, object?>? stored, Dictionary<string, object?> offset) =>
         stored is not null && offset.All(field => Equals(stored.GetValueOrDefault(field.Key), field.Value));
-
-    /// <summary>Reads rows until the query ends or a limit is reached. Returns false if the query has ended.</summary>
-    protected static bool Fill(List<object?[]> rows, QueryRows query, int maxRows, int maxBytes)
-    {
-        for (long bytes = 0; rows.Count < maxRows && bytes < maxBytes; )
-        {
-            if (query.Next() is not { } row)
-                return false;
-            rows.Add(row);
-            bytes += row.Sum(value => (long)((value as string)?.Length ?? (value as byte[])?.Length ?? sizeof(long)));
-        }
-        return true;
-    }
 
     /// <summary>Counts a tombstone, which has no fields to query.</summary>
     protected void SkipTombstone() => context.Skip("The query reads fields, and a tombstone has none.");

@@ -90,7 +90,7 @@ internal sealed class RecordQuery : ContinuousQuery
             _writer = new(_database, config.Input, columns.Count, maxRows: 1);
             _clear = _database.Prepare($"DELETE FROM {Database.Quote(config.Input)}");
             _query = new(_database, config.Sql);
-            _results = new(config, _query.FindCastTypes(), resultTypes);
+            _results = new(config, _query.FindExpressionTypes(), resultTypes);
         }
         catch
         {
@@ -106,7 +106,7 @@ internal sealed class RecordQuery : ContinuousQuery
         try
         {
             _writer.Add(_reader.Cells);
-            if (Fill(_rows, _query, MaxRows, MaxBytes))
+            if (_query.Fill(_rows, MaxRows, MaxBytes))
                 return $"the query returns {MaxRows} rows or {MaxBytes >> 20} MiB for it, or more";
             _results.AddTo(Output, _rows, timestamp, 0);
             return null;

@@ -7,8 +7,8 @@ using Barnabas.Connect.Sql.Tables;
 namespace Barnabas.Connect.Sql.Continuous;
 
 /// <summary>
-/// Converts rows to records with one schema. SQLite's expressions have no types, so their text and first values decide. A later value that does not fit
-/// widens its column instead of being lost. Not thread-safe.
+/// Converts rows to records with one schema. SQLite's expressions have no types, so its program and their first values decide. A later value that does
+/// not fit widens its column instead of being lost. Not thread-safe.
 /// </summary>
 internal sealed class ResultRecords
 {
@@ -26,19 +26,8 @@ internal sealed class ResultRecords
     public ResultRecords(SqlConfig config, IReadOnlyList<ResultColumn> columns, IReadOnlyList<Column> stored)
     {
         (_config, _selected) = (config, columns.Count);
-        var text = new QueryText(config.Sql);
-        _columns =
-        [
-            .. columns.Select(column =>
-                column with
-                {
-                    Type = stored.FirstOrDefault(known => known.Name == column.Name)?.Type
-                        ?? column.Type
-                        ?? (text.IsText(column.Name) ? ColumnType.Text : null),
-                }
-            ),
-        ];
-        _mixesNumbers = [.. columns.Select(column => text.MixesNumbers(column.Name) && !config.Key.Contains(column.Name, StringComparer.OrdinalIgnoreCase))];
+        _columns = [.. columns.Select(column => column with { Type = stored.FirstOrDefault(known => known.Name == column.Name)?.Type ?? column.Type })];
+        _mixesNumbers = [.. columns.Select(column => column.MixesNumbers && !config.Key.Contains(column.Name, StringComparer.OrdinalIgnoreCase))];
         var bounds = Column.WindowBounds.Where(bound => config.Window is not null && !columns.Any(column => bound.HasName(column.Name)));
         _columns.AddRange(bounds.Select(bound => new ResultColumn(bound.Name, bound.Type)));
         _key = [.. config.Key.Select(name => _columns.FindIndex(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase))).Distinct()];

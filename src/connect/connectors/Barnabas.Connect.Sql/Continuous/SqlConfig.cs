@@ -144,11 +144,12 @@ internal sealed class SqlConfig
         var limits = new QueryLimits(0, Timeout, TimeProvider.System);
         Dictionary<string, List<Column>> tables = [];
         List<Column> columns = [.. Column.AllMetadata, .. Window is null ? [] : Column.WindowBounds];
+        QueryProgram program;
         while (true)
         {
             try
             {
-                QueryPlan.FindColumns(Sql, tables, limits);
+                program = QueryPlan.Explain(Sql, tables, limits);
                 break;
             }
             catch (QueryException error) when (error.MissingTable is { } name)
@@ -166,7 +167,7 @@ internal sealed class SqlConfig
         }
         if (tables.Count == 0)
             throw new QueryException("The query must read a topic.");
-        if (Window is null && (QueryPlan.Aggregates(Sql, tables, limits) || new QueryText(Sql).ComparesRows))
+        if (Window is null && program is { CombinesRows: true, ExpandsRows: false })
             throw new QueryException("An aggregate, DISTINCT or OVER needs window.size. Without it, the query runs for each record separately.");
         if (!Sql.Replace("(*)", "", StringComparison.Ordinal).Contains('*'))
         {

@@ -175,7 +175,12 @@ internal sealed class SqlSourceTask : SourceTask
                 _context.WaitsFor(null);
                 var columns = context.Plan([], rows.Scanner.Fields);
                 RequireTimeField([.. rows.Scanner.Fields.Select(field => field.Name), .. _config.Declared.Select(column => column.Name)]);
-                return columns;
+                if (columns.TrueForAll(column => column.NestedColumns.Count == 0))
+                    return columns;
+                // Only the plan shows which nested values need a type.
+                rows = new(_config.Input, columns, _registry, stop);
+                await _input.ScanAsync(rows, isSample, stop);
+                return context.Plan([], rows.Scanner.Fields);
             }
             catch (QueryException error) when (error.MissingColumn is not null)
             {

@@ -1,24 +1,20 @@
-using Barnabas.Connect.Sql.Engine;
 using Barnabas.Connect.Sql.Tables;
 
 namespace Barnabas.Connect.Sql.Continuous;
 
-/// <summary>Adds records to their windows, and runs the query on each window that closes.</summary>
+/// <summary>Adds records to their windows, and runs the query on each window that closes. Windows alternate between lanes, which work in parallel.</summary>
 internal sealed class WindowQuery : ContinuousQuery
 {
     private const int MaxRowsPerPoll = 2000;
-    private const int MaxBytesPerPoll = 1024 * 1024;
+    private const int LaneCount = 2;
     private const long MaxClockLead = TimeSpan.MillisecondsPerHour;
 
     private readonly WindowRules _rules;
     private readonly long _created;
     private readonly List<Column> _columns;
     private readonly RowReader _reader;
-    private readonly Database _database;
-    private readonly WindowTable _table;
-    private readonly QueryRows _query;
+    private readonly List<WindowLane> _lanes = [];
     private readonly ResultRecords _results;
-    private OpenWindow? _running;
     private Dictionary<string, object?>? _lastOffset;
 
     public WindowQuery(QueryContext context, List<Column> columns, StoredOffset stored, long now)
@@ -29,16 +25,15 @@ internal sealed class WindowQuery : ContinuousQuery
         Tracker = new(_rules, stored.ReadCheckpoint());
         _columns = columns.FindAll(column => column.Source != ColumnSource.Window);
         _reader = new(config.Input, config.TimeColumn is { } time ? [.. _columns, new(time, ColumnType.Timestamp)] : _columns, context.Registry, context.Stop);
-        _database = new(context.Limits, context.Stop);
         try
         {
-            _table = new(_database, config.Input, columns);
-            _query = new(_database, config.Sql);
-            _results = new(config, _query.FindCastTypes(), stored.Types.Results);
+            while (_lanes.Count < LaneCount)
+                _lanes.Add(new(context, columns, context.Limits with { CacheBytes = context.Limits.CacheBytes / LaneCount }));
+            _results = new(config, _lanes[0].Results, stored.Types.Results);
         }
         catch
         {
-            _database.Dispose();
+            Dispose();
             throw;
         }
     }
@@ -78,25 +73,24 @@ internal sealed class WindowQuery : ContinuousQuery
     /// <exception cref="QueryException">The query has failed.</exception>
     public void Write()
     {
-        List<object?[]> rows = [];
         for (var windows = 0; windows < MaxRowsPerPoll && Output.Count < MaxRowsPerPoll && Tracker.IsClosing; windows++)
         {
-            if ((_running ??= Begin()) is { } window)
+            BeginClosed();
+            var window = Tracker.NextClosed;
+            if (window is not null)
             {
-                rows.Clear();
-                var hasMore = Fill(rows, _query, MaxRowsPerPoll, MaxBytesPerPoll);
+                var (rows, hasMore) = LaneOf(window).Take();
                 _results.AddTo(Output, rows, window.Timestamp, window.Start);
                 Tracker.Rows += rows.Count;
                 if (hasMore)
                     return;
-                _query.Restart();
-                _table.Remove(window);
             }
-            Tracker.Complete(_running);
-            _running = null;
+            Tracker.Complete(window);
         }
+        // The lanes work while the task sends the output.
+        BeginClosed();
         if (!Tracker.IsClosing)
-            _table.Compact();
+            _lanes.ForEach(lane => lane.Compact());
     }
 
     public override void AddOffsets()
@@ -108,37 +102,28 @@ internal sealed class WindowQuery : ContinuousQuery
         (_lastOffset, Closed) = (offset, checkpoint.Closed);
     }
 
-    public override void Dispose() => _database.Dispose();
+    public override void Dispose() => _lanes.ForEach(lane => lane.Dispose());
 
     // Returns why the record belongs to no window, or null.
     private string? Hold(in InputRecord record)
     {
         var cell = Context.Config.TimeColumn is null ? new(record.Timestamp < 0 ? CellKind.Null : CellKind.Instant, record.Timestamp) : _reader.Cells[^1];
-        if (cell.Kind == CellKind.Null || !Instants.IsValid(cell.Integer))
+        if (cell.Kind == CellKind.Null || !Instants.IsValid(cell.Bits))
             return $"it has no event time in {Context.Config.TimeColumn ?? "_timestamp"}";
         // Such a record would keep its window open, and every restart would read the topic from there. The limit must be the same in a replay.
-        if (cell.Integer - MaxClockLead > Math.Max(record.Timestamp, _created))
+        if (cell.Bits - MaxClockLead > Math.Max(record.Timestamp, _created))
             return "its event time is more than an hour in the future";
-        if (Tracker.Add(record.Partition, record.Offset, cell.Integer, record.Timestamp, Now) is not { } window)
+        if (Tracker.Add(record.Partition, record.Offset, cell.Bits, record.Timestamp, Now) is not { } window)
             return "it is late, because its window has closed; a longer window.grace keeps windows open";
-        _table.Add(window, record.Partition, _reader.Cells[.._columns.Count]);
+        LaneOf(window).Add(window, record.Partition, _reader.Cells[.._columns.Count]);
         return null;
     }
 
-    private OpenWindow? Begin()
+    private WindowLane LaneOf(OpenWindow window) => _lanes[(int)Math.Abs(window.Start / _rules.Size % LaneCount)];
+
+    private void BeginClosed()
     {
-        if (Tracker.NextClosed is not { } window)
-            return null;
-        _table.Select(window, window.Start + _rules.Size);
-        _query.Restart();
-        // A restart continues after the rows that its offset covers.
-        for (var skipped = 0L; skipped < Tracker.Rows; skipped++)
-        {
-            if (_query.Next() is null)
-                throw new QueryException(
-                    $"The window of {Instants.Format(window.Start)} has fewer rows than before the restart. Reset the connector's offsets."
-                );
-        }
-        return window;
+        foreach (var (index, window) in Tracker.AllClosed.Take(LaneCount).Index())
+            LaneOf(window).Begin(window, window.Start + _rules.Size, skipped: index == 0 ? Tracker.Rows : 0);
     }
 }

@@ -72,7 +72,10 @@ internal sealed class WindowTracker
     public bool IsRebuilding => _partitions.Exists(partition => partition.Position < partition.Reported);
 
     /// <summary>The next window to write, or null.</summary>
-    public OpenWindow? NextClosed => IsRebuilding || _open.Values.FirstOrDefault() is not { } first || first.Start + _rules.Size > _closed ? null : first;
+    public OpenWindow? NextClosed => AllClosed.FirstOrDefault();
+
+    /// <summary>The windows to write, in order.</summary>
+    public IEnumerable<OpenWindow> AllClosed => _open.Values.TakeWhile(window => !IsRebuilding && window.Start + _rules.Size <= _closed);
 
     /// <summary>The offsets to read next.</summary>
     public (long From, long To) RangeOf(int partition) => (At(partition).Position, IsClosing ? At(partition).Reported : long.MaxValue);

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Sql.Tables;
-using static SQLitePCL.raw;
 
 namespace Barnabas.Connect.Sql.Engine;
 
@@ -8,8 +7,37 @@ namespace Barnabas.Connect.Sql.Engine;
 internal static class QueryPlan
 {
     /// <summary>Returns the columns that the query needs of each table, at least one.</summary>
+    /// <param name="sql">The query.</param>
+    /// <param name="names">The tables.</param>
+    /// <param name="columnsOf">Returns a table's columns for the uses of its fields and JSON paths, which are null in the first call.</param>
+    /// <param name="limits">The resources for preparing the query.</param>
     /// <exception cref="QueryException">The query is invalid, or needs another table or column.</exception>
-    public static Dictionary<string, List<Column>> FindColumns(string sql, IReadOnlyDictionary<string, List<Column>> tables, QueryLimits limits)
+    public static Dictionary<string, List<Column>> FindColumns(
+        string sql,
+        IReadOnlyCollection<string> names,
+        Func<string, Dictionary<(string Field, string Path), Use>?, List<Column>> columnsOf,
+        QueryLimits limits
+    )
+    {
+        var uses = Explain(sql, names.ToDictionary(name => name, name => columnsOf(name, null)), limits).Uses;
+        var tables = names.ToDictionary(
+            name => name,
+            name => columnsOf(name, uses.Where(use => use.Key.Table == name).ToDictionary(use => (use.Key.Field, use.Key.Path), use => use.Value))
+        );
+        using var database = CreateEmpty(tables, limits);
+        database.PrepareQuery(sql);
+        var (isNatural, hasUsing) = (Mentions(sql, "natural"), Mentions(sql, "using"));
+        return tables.ToDictionary(
+            table => table.Key,
+            table => table.Value.FindAll(column => IsRead(table.Key, column)) is { Count: > 0 } read ? read : [Column.Metadata(ColumnSource.Offset)]
+        );
+
+        bool IsRead(string table, Column column) =>
+            database.Reads.Contains((table, column.Name)) || (isNatural && column.Source == ColumnSource.Field) || (hasUsing && Mentions(sql, column.Name));
+    }
+
+    /// <exception cref="QueryException">The query is invalid, or needs another table or column.</exception>
+    public static QueryProgram Explain(string sql, IReadOnlyDictionary<string, List<Column>> tables, QueryLimits limits)
     {
         using var database = CreateEmpty(tables, limits);
         try
@@ -21,25 +49,7 @@ internal static class QueryPlan
         {
             throw new QueryException($"{error.Message}. Put a name in double quotes if it is a keyword, starts with a digit, or has a dot, hyphen or space.");
         }
-        var (isNatural, hasUsing) = (Mentions(sql, "natural"), Mentions(sql, "using"));
-        return tables.ToDictionary(
-            table => table.Key,
-            table => table.Value.FindAll(column => IsRead(table.Key, column)) is { Count: > 0 } read ? read : [Column.Metadata(ColumnSource.Offset)]
-        );
-
-        bool IsRead(string table, Column column) =>
-            database.Reads.Contains((table, column.Name)) || (isNatural && column.Source == ColumnSource.Field) || (hasUsing && Mentions(sql, column.Name));
-    }
-
-    /// <summary>Whether the query combines the rows of a table. An aggregate may also combine the elements of one row's JSON array.</summary>
-    public static bool Aggregates(string sql, IReadOnlyDictionary<string, List<Column>> tables, QueryLimits limits)
-    {
-        using var database = CreateEmpty(tables, limits);
-        var program = database.Prepare($"EXPLAIN {sql}");
-        HashSet<string> opcodes = [];
-        while (database.Step(program))
-            opcodes.Add(sqlite3_column_text(program, 1).utf8_to_string());
-        return opcodes.Contains("Count") || (opcodes.Contains("AggStep") && !opcodes.Contains("VOpen"));
+        return new(database, sql, tables);
     }
 
     /// <summary>Adds a column that SQLite has missed to a table whose fields are unknown. Returns false if that cannot help.</summary>

@@ -8,7 +8,11 @@ namespace Barnabas.Connect.Sql.Engine;
 /// <summary>A column of a query's result.</summary>
 /// <param name="Name">The name, which is unique in the result.</param>
 /// <param name="Type">The type of the table's column; null for an expression.</param>
-public sealed record ResultColumn(string Name, ColumnType? Type);
+public sealed record ResultColumn(string Name, ColumnType? Type)
+{
+    /// <summary>Whether a fraction can follow the expression's integers.</summary>
+    internal bool MixesNumbers { get; init; }
+}
 
 /// <summary>Runs a user's query. Not thread-safe.</summary>
 public sealed class QueryRows
@@ -61,15 +65,39 @@ public sealed class QueryRows
 
     internal void Restart() => _database.Restart(_query);
 
-    /// <summary>Returns the columns with the types of their <c>CAST</c> expressions, which SQLite reveals only in a table that it creates.</summary>
-    internal List<ResultColumn> FindCastTypes()
+    /// <summary>Reads rows until the query ends or a limit is reached. Returns false if the query has ended.</summary>
+    internal bool Fill(List<object?[]> rows, int maxRows, int maxBytes)
     {
-        _database.Execute($"CREATE VIEW \"barnabas query\" AS {sqlite3_sql(_query).utf8_to_string()}");
+        for (long bytes = 0; rows.Count < maxRows && bytes < maxBytes; )
+        {
+            if (Next() is not { } row)
+                return false;
+            rows.Add(row);
+            bytes += row.Sum(value => (long)((value as string)?.Length ?? (value as byte[])?.Length ?? sizeof(long)));
+        }
+        return true;
+    }
+
+    /// <summary>Returns the columns with what SQLite reveals of their expressions. The type of a <c>CAST</c> shows only in a table that it creates.</summary>
+    internal List<ResultColumn> FindExpressionTypes()
+    {
+        var sql = sqlite3_sql(_query).utf8_to_string();
+        var results = new QueryProgram(_database, sql, new Dictionary<string, List<Column>>()).Results;
+        _database.Execute($"CREATE VIEW \"barnabas query\" AS {sql}");
         _database.Execute("CREATE TABLE \"barnabas types\" AS SELECT * FROM \"barnabas query\" LIMIT 0");
         var typed = _database.Prepare("SELECT * FROM \"barnabas types\"");
         return
         [
-            .. Columns.Select((column, index) => column with { Type = column.Type ?? Column.FindType(sqlite3_column_decltype(typed, index).utf8_to_string()) }),
+            .. Columns.Select(
+                (column, index) =>
+                    column with
+                    {
+                        Type = column.Type
+                            ?? Column.FindType(sqlite3_column_decltype(typed, index).utf8_to_string())
+                            ?? (results.GetValueOrDefault(index) is { IsText: true } ? ColumnType.Text : null),
+                        MixesNumbers = results.GetValueOrDefault(index) is { IsFraction: true },
+                    }
+            ),
         ];
     }
 }

@@ -28,28 +28,33 @@ internal sealed class RowWriter
         );
     }
 
-    /// <summary>Adds a leading value to the next row.</summary>
-    public void Add(long value) => sqlite3_bind_int64(_insert, _parameter++, value);
-
-    /// <summary>Completes a row.</summary>
     public void Add(ReadOnlySpan<Cell> cells)
     {
         foreach (ref readonly var cell in cells)
+            Bind(cell.Kind, cell.Bits, cell.Bytes.Span);
+        EndRow();
+    }
+
+    /// <summary>Adds the parts of a <see cref="Cell"/> to the next row.</summary>
+    public void Bind(CellKind kind, long bits, ReadOnlySpan<byte> bytes)
+    {
+        var code = kind switch
         {
-            var code = cell.Kind switch
-            {
-                CellKind.Integer => sqlite3_bind_int64(_insert, _parameter, cell.Integer),
-                CellKind.Real => sqlite3_bind_double(_insert, _parameter, cell.Real),
-                CellKind.Text => sqlite3_bind_text(_insert, _parameter, cell.Bytes.Span),
-                CellKind.Blob => sqlite3_bind_blob(_insert, _parameter, cell.Bytes.Span),
-                CellKind.Instant => BindInstant(cell.Integer),
-                _ => sqlite3_bind_null(_insert, _parameter),
-            };
-            if (code != SQLITE_OK)
-                throw new QueryException($"Failed to store a value of {cell.Bytes.Length} bytes: {sqlite3_errstr(code).utf8_to_string()}.");
-            _parameter++;
-            _bytes += cell.Bytes.Length;
-        }
+            CellKind.Integer => sqlite3_bind_int64(_insert, _parameter, bits),
+            CellKind.Real => sqlite3_bind_double(_insert, _parameter, BitConverter.Int64BitsToDouble(bits)),
+            CellKind.Text => sqlite3_bind_text(_insert, _parameter, bytes),
+            CellKind.Blob => sqlite3_bind_blob(_insert, _parameter, bytes),
+            CellKind.Instant => BindInstant(bits),
+            _ => sqlite3_bind_null(_insert, _parameter),
+        };
+        if (code != SQLITE_OK)
+            throw new QueryException($"Failed to store a value of {bytes.Length} bytes: {sqlite3_errstr(code).utf8_to_string()}.");
+        _parameter++;
+        _bytes += bytes.Length;
+    }
+
+    public void EndRow()
+    {
         if (++_rows == _capacity || _bytes > MaxPendingBytes)
             Flush();
     }

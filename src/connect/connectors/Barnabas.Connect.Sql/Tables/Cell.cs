@@ -17,12 +17,16 @@ internal enum CellKind
     Instant,
 }
 
-/// <summary>A value for SQLite. Its bytes may belong to the record.</summary>
-internal readonly record struct Cell(CellKind Kind, long Integer = 0, double Real = 0, ReadOnlyMemory<byte> Bytes = default)
+/// <summary>A value for SQLite. <c>Bits</c> holds an integer, a time or a double. The bytes may belong to the record.</summary>
+internal readonly record struct Cell(CellKind Kind, long Bits = 0, ReadOnlyMemory<byte> Bytes = default)
 {
     private static readonly Coercer ToInteger = Coercion.Integer(long.MinValue, long.MaxValue);
 
+    public double Real => BitConverter.Int64BitsToDouble(Bits);
+
     public static Cell Of(long value) => new(CellKind.Integer, value);
+
+    public static Cell Of(double value) => new(CellKind.Real, BitConverter.DoubleToInt64Bits(value));
 
     public static Cell OfText(ReadOnlyMemory<byte> text) => new(CellKind.Text, Bytes: text);
 
@@ -42,7 +46,7 @@ internal readonly record struct Cell(CellKind Kind, long Integer = 0, double Rea
                     ? OfText(json)
                     : default;
         else if (column.Type == ColumnType.Real && kind is JsonKind.Integer or JsonKind.Fraction)
-            cell = Utf8Parser.TryParse(json.Span, out double number, out _) && double.IsFinite(number) ? new(CellKind.Real, Real: number) : default;
+            cell = JsonScalars.TryParse(json.Span, out var number) ? Of(number) : default;
         else if (column.Type == ColumnType.Bigint && kind is JsonKind.Integer or JsonKind.LongInteger)
             cell = Utf8Parser.TryParse(json.Span, out long integer, out _) ? Of(integer) : default;
         else
@@ -60,7 +64,7 @@ internal readonly record struct Cell(CellKind Kind, long Integer = 0, double Rea
         if (type == ColumnType.Boolean)
         {
             var isTrue = text.Span.SequenceEqual("true"u8) || text.Span.SequenceEqual("1"u8);
-            return isTrue || text.Span.SequenceEqual("false"u8) || text.Span.SequenceEqual("0"u8) ? Of(isTrue ? 1 : 0) : default;
+            return isTrue || text.Span.SequenceEqual("false"u8) || text.Span.SequenceEqual("0"u8) ? Of(isTrue ? 1L : 0L) : default;
         }
         object value = Encoding.UTF8.GetString(text.Span);
         try
@@ -72,7 +76,7 @@ internal readonly record struct Cell(CellKind Kind, long Integer = 0, double Rea
         {
             return default;
         }
-        return type == ColumnType.Bigint ? Of((long)value) : new(CellKind.Real, Real: Convert.ToDouble(value, CultureInfo.InvariantCulture));
+        return type == ColumnType.Bigint ? Of((long)value) : Of(Convert.ToDouble(value, CultureInfo.InvariantCulture));
     }
 
     /// <summary>Returns the text of a JSON string, or null if it has a lone surrogate.</summary>

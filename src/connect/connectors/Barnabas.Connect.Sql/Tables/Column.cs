@@ -63,11 +63,13 @@ internal sealed partial record Column(string Name, ColumnType Type, ColumnSource
     /// <summary>Whether an inferred text column accepts a number, as its text.</summary>
     public bool AcceptsNumbers { get; init; }
 
-    /// <summary>
-    /// The JSON paths that the query uses as numbers, one per line, or null if the column need not be JSON. <see cref="NestedNumbers.Lax"/> precedes a path
-    /// that it only ranks.
-    /// </summary>
-    public string? NumericPaths { get; init; }
+    /// <summary>Whether only the records decided the type, so that the query would also work with text.</summary>
+    public bool IsGuessed { get; init; }
+
+    /// <summary>The JSON paths whose values need a type, as a column list, or null if the column need not be JSON.</summary>
+    public string? Nested { get; init; }
+
+    public List<Column> NestedColumns => ParseList(Nested ?? "");
 
     public string TypeName => Type.ToString().ToUpperInvariant();
 
@@ -78,6 +80,11 @@ internal sealed partial record Column(string Name, ColumnType Type, ColumnSource
         + (Type == ColumnType.Timestamp && Source != ColumnSource.Window ? $" COLLATE {Instants.Collation}" : "");
 
     public static Column Metadata(ColumnSource source) => AllMetadata.First(column => column.Source == source);
+
+    /// <summary>Returns the name of a nested value among a topic's fields and stored types.</summary>
+    public static string NestedName(string field, string path) => $"{field} ->> '{path}'";
+
+    public static bool IsNestedName(string name) => name.Contains(" ->> '$", StringComparison.Ordinal);
 
     public static ColumnType? FindType(string? name) =>
         name?.ToUpperInvariant() switch

@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Sql.Tables;
 /// <param name="declared">The columns whose types the user chose.</param>
 internal sealed class ColumnInference(string sql, IReadOnlyList<Column> declared)
 {
-    private readonly QueryText _text = new(sql);
+    private readonly Use _ordering = Use.Rank | (QueryPlan.Mentions(sql, "order") ? Use.Sort : Use.None);
 
     /// <summary>The fields whose types an earlier run has inferred.</summary>
     public IReadOnlyList<Column> Pinned { get; init; } = [];
@@ -23,30 +23,35 @@ internal sealed class ColumnInference(string sql, IReadOnlyList<Column> declared
 
     /// <summary>Returns the table's columns.</summary>
     /// <param name="fields">The fields that the records had.</param>
+    /// <param name="uses">The query's uses of fields and JSON paths. Null returns a column for every field, with which to find them.</param>
     /// <param name="addsDeclared">Whether a declared column exists even if no record had its field.</param>
-    public List<Column> ColumnsOf(IEnumerable<TopicField> fields, bool addsDeclared)
+    /// <exception cref="QueryException">No type would give the right result.</exception>
+    public List<Column> ColumnsOf(IEnumerable<TopicField> fields, Dictionary<(string Field, string Path), Use>? uses, bool addsDeclared)
     {
-        List<Column> columns = [.. Pinned];
-        foreach (var field in fields.Where(field => !Pinned.Any(column => column.Field == field.Name)))
+        List<Column> columns = [.. Pinned.Where(column => !Column.IsNestedName(column.Field))];
+        foreach (var field in fields.Where(field => !Column.IsNestedName(field.Name) && !Pinned.Any(column => column.Field == field.Name)))
         {
-            var type = field.FindType(KeepsIntegers(field.Name), _text.Numeric.Contains(field.Name), _text.Ranked.Contains(field.Name));
-            if (_text.Temporal.Contains(field.Name) && !_text.Numeric.Contains(field.Name))
-                type = ColumnType.Timestamp;
-            if (type is not null || !IsOpenEnded)
+            var type = field.FindType(KeepsIntegers(field.Name), UseOf(field.Name));
+            if (type is not null || !IsOpenEnded || uses is null)
                 columns.Add(new(field.Name, type ?? ColumnType.Text));
         }
         // The first records cannot show that a field will never be a number.
-        if (IsOpenEnded)
-            columns = columns.ConvertAll(column => column with { AcceptsNumbers = !_text.MayOrder(column.Field) });
+        columns = columns.ConvertAll(column =>
+            column with
+            {
+                AcceptsNumbers = IsOpenEnded && (UseOf(column.Field) & _ordering) == 0,
+                IsGuessed = (UseOf(column.Field) & (Use.Number | Use.Time | Use.Date | Use.Json)) == 0,
+            }
+        );
         var metadata = Metadata
-            .Select(column => IsPayload(column) && _text.Numeric.Contains(column.Name) ? column with { Type = ColumnType.Real } : column)
+            .Select(column => IsPayload(column) && UseOf(column.Name).HasFlag(Use.Number) ? column with { Type = ColumnType.Real } : column)
             .ToList();
         foreach (var column in declared)
         {
             if (metadata.FindIndex(other => IsPayload(other) && other.HasName(column.Name)) is >= 0 and var part)
                 metadata[part] = metadata[part] with { Type = column.Type };
             else if (Find(columns, column.Name) is >= 0 and var index)
-                columns[index] = columns[index] with { Type = column.Type, IsDeclared = true };
+                columns[index] = columns[index] with { Type = column.Type, IsDeclared = true, IsGuessed = false };
             else if (addsDeclared)
                 columns.Add(column with { IsDeclared = true });
         }
@@ -61,6 +66,27 @@ internal sealed class ColumnInference(string sql, IReadOnlyList<Column> declared
             .ToList()
             .ToDictionary(column => column.Field, column => Column.Reserve(column.Field, taken));
         return [.. columns.Select(column => column with { Name = renamed.GetValueOrDefault(column.Field, column.Field) }).Concat(metadata).Select(WithPaths)];
+
+        Use UseOf(string field) => uses?.GetValueOrDefault((field, "")) ?? Use.None;
+
+        Column WithPaths(Column column)
+        {
+            if (column.Type is not (ColumnType.Json or ColumnType.Text) || !UseOf(column.Field).HasFlag(Use.Json) || QueryPlan.Mentions(sql, "json_valid"))
+                return column;
+            var nested = Column.FormatList(
+                uses!
+                    .Where(use => use.Key.Field == column.Field && (use.Value & (_ordering | Use.Number)) != 0 && NestedValues.IsPath($"${use.Key.Path}"))
+                    .Select(use => new Column($"${use.Key.Path}", FindNestedType(Column.NestedName(column.Field, $"${use.Key.Path}"), use.Value, fields)))
+                    .OrderBy(path => path.Name, StringComparer.Ordinal)
+            );
+            // The values of an inferred JSON column are valid JSON already.
+            return (column, nested) is ({ Type: ColumnType.Json, IsDeclared: false } and { Source: ColumnSource.Field or ColumnSource.Headers }, "")
+                ? column
+                : column with
+                {
+                    Nested = nested,
+                };
+        }
     }
 
     /// <summary>Returns the index of a field's column, preferring the exact case, or -1.</summary>
@@ -69,12 +95,17 @@ internal sealed class ColumnInference(string sql, IReadOnlyList<Column> declared
 
     private static bool IsPayload(Column column) => column.Source is ColumnSource.Key or ColumnSource.Value;
 
-    // The values of an inferred JSON column are valid JSON already.
-    private Column WithPaths(Column column) =>
-        (column, _text.FindNumericPaths(column.Name)) switch
+    private ColumnType FindNestedType(string name, Use use, IEnumerable<TopicField> fields)
+    {
+        var known = fields.FirstOrDefault(field => field.Name == name) ?? new(name);
+        return (Pinned.FirstOrDefault(column => column.Field == name)?.Type ?? known.FindType(keepsIntegers: false, use)) switch
         {
-            ({ Type: ColumnType.Json, Source: ColumnSource.Field, IsDeclared: false }, "") => column,
-            ({ Type: ColumnType.Json or ColumnType.Text }, var paths) => column with { NumericPaths = paths },
-            _ => column,
+            ColumnType.Timestamp when use.HasFlag(Use.OtherNotation) => throw new QueryException(
+                $"{name} is a nested time, which SQLite compares as text. Put the other operand in datetime(), as in datetime('2027-01-10')."
+            ),
+            null when use.HasFlag(Use.Date) => ColumnType.Text,
+            null or ColumnType.Bigint or ColumnType.Boolean => ColumnType.Real,
+            { } type => type,
         };
+    }
 }

@@ -1,6 +1,4 @@
-using System.Buffers.Text;
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using Barnabas.Connect.Converters.AvroMapping;
 using Barnabas.Connect.Data;
@@ -12,8 +10,6 @@ namespace Barnabas.Connect.Sql.Tables;
 internal sealed class FieldScanner
 {
     private const int MaxNameBytes = 1024;
-    private const int LongIntegerDigits = 12;
-    private const int MaxQuotedLength = 15;
 
     private readonly Dictionary<string, TopicField> _byName = new(StringComparer.Ordinal);
     private readonly List<TopicField> _fields = [];
@@ -46,6 +42,8 @@ internal sealed class FieldScanner
     /// <summary>Returns false if the text, which must be valid UTF-8, is not one JSON object.</summary>
     public bool TryScan(ReadOnlySpan<byte> json)
     {
+        if (TryScanAsBefore(json))
+            return true;
         _object++;
         _current.Clear();
         if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..])
@@ -88,38 +86,51 @@ internal sealed class FieldScanner
             _byName.GetValueOrDefault(field.Name)?.AddSchema(field.Schema, isAnonymous: schema.Name is null or AvroSchemaWriter.DefaultName);
     }
 
-    /// <summary>Classifies the contents of a JSON string.</summary>
-    public static JsonKind KindOfText(ReadOnlySpan<byte> text) =>
-        IsShortNumber(text) ? JsonKind.QuotedNumber
-        : IsNoReading(text) ? JsonKind.NoReading
-        : JsonKind.Text;
-
-    private static bool IsNoReading(ReadOnlySpan<byte> text) =>
-        text is [(byte)'n' or (byte)'N' or (byte)'u' or (byte)'U', ..]
-        && (
-            Ascii.EqualsIgnoreCase(text, "n/a"u8)
-            || Ascii.EqualsIgnoreCase(text, "nan"u8)
-            || Ascii.EqualsIgnoreCase(text, "null"u8)
-            || Ascii.EqualsIgnoreCase(text, "unavailable"u8)
-        );
+    /// <summary>Classifies a JSON value.</summary>
+    public static JsonKind KindOf(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        return KindOf(ref reader);
+    }
 
     private static JsonKind KindOf(ref Utf8JsonReader reader) =>
         reader.TokenType switch
         {
-            JsonTokenType.String => KindOfText(reader.ValueSpan),
+            JsonTokenType.String => JsonScalars.KindOfText(reader.ValueSpan),
             JsonTokenType.Number when reader.ValueSpan.ContainsAny((byte)'.', (byte)'e', (byte)'E') => JsonKind.Fraction,
-            JsonTokenType.Number when reader.ValueSpan.Length < LongIntegerDigits => JsonKind.Integer,
-            JsonTokenType.Number => Utf8Parser.TryParse(reader.ValueSpan, out long _, out _) ? JsonKind.LongInteger : JsonKind.HugeInteger,
+            JsonTokenType.Number => JsonScalars.KindOfInteger(reader.ValueSpan),
             JsonTokenType.True or JsonTokenType.False => JsonKind.Boolean,
             JsonTokenType.Null => JsonKind.Null,
             _ => JsonKind.Container,
         };
 
-    private static bool IsShortNumber(ReadOnlySpan<byte> text) =>
-        text is [(>= (byte)'1' and <= (byte)'9') or (byte)'-', ..] or [(byte)'0'] or [(byte)'0', (byte)'.', ..]
-        && text.Length <= MaxQuotedLength
-        && Utf8Parser.TryParse(text, out double _, out var used)
-        && used == text.Length;
+    // Most objects have the fields of the one before, with simple values. Any other needs the general reader, which takes about twice as long.
+    private bool TryScanAsBefore(ReadOnlySpan<byte> json)
+    {
+        _object++;
+        _current.Clear();
+        if (json is not [(byte)'{', .., (byte)'}'])
+            return false;
+        var at = 1;
+        for (var field = _start.Next; field is not null && field.Object != _object; field = field.Next)
+        {
+            at += json[at] == ' ' ? 1 : 0;
+            if (!json[at..].StartsWith(field.Label))
+                return false;
+            at += field.Label.Length;
+            at += json[at] == ' ' ? 1 : 0;
+            var end = at + JsonScalars.Measure(json[at..], out var kind);
+            if (end == at)
+                return false;
+            (field.Object, field.Kind, field.Range) = (_object, kind, at..end);
+            _current.Add(field);
+            at = end + 1;
+            if (json[end] != ',')
+                return at == json.Length;
+        }
+        return false;
+    }
 
     private TopicField? Find(ref Utf8JsonReader reader)
     {

@@ -33,7 +33,7 @@ internal sealed class RowReader
     private readonly PayloadDecoder _keys;
     private readonly PayloadDecoder _values;
     private readonly ArrayBufferWriter<byte> _headers = new();
-    private (Column Column, TopicField? Field, NestedNumbers? Nested, string Misfit)[] _columns = [];
+    private (Column Column, TopicField? Field, NestedValues? Nested, string Misfit)[] _columns = [];
     private Cell[] _cells = [];
 
     public RowReader(string topic, IEnumerable<Column> columns, RegistryReader? registry, CancellationToken stop)
@@ -67,14 +67,8 @@ internal sealed class RowReader
                 (
                     column,
                     column.Source == ColumnSource.Field ? Scanner.Add(column.Field) : null,
-                    column.NumericPaths is { } paths ? new NestedNumbers(paths) : null,
-                    Column.Display(column.Name)
-                        + column.NumericPaths switch
-                        {
-                            null => $" does not fit the type {column.TypeName}",
-                            "" => " is not JSON text",
-                            var numbers => $" is not JSON with a number at {numbers.Replace(NestedNumbers.Lax + "$", "$").Replace("\n", " and ")}",
-                        }
+                    column.Nested is null ? null : new NestedValues(column, Scanner),
+                    DescribeMisfit(column)
                 )
             ),
         ];
@@ -107,6 +101,16 @@ internal sealed class RowReader
         return problem;
     }
 
+    private static string DescribeMisfit(Column column)
+    {
+        var name = Column.Display(column.Name);
+        if (column.Nested is not null)
+            return $"{name} is not JSON{string.Join(" and", column.NestedColumns.Select(nested => $" with a {nested.TypeName} value at {nested.Name}"))}";
+        return column.IsGuessed
+            ? $"{name} does not fit the inferred type {column.TypeName}; to accept every value, declare {name} TEXT in the columns option"
+            : $"{name} does not fit the type {column.TypeName}";
+    }
+
     private static bool TryConvert(in Payload payload, Column column, ref Cell cell)
     {
         if (payload.Bytes is not { } bytes)
@@ -124,7 +128,7 @@ internal sealed class RowReader
             return TryConvert(column.Source == ColumnSource.Key ? _keys.Decode(record) : value, column, ref cell);
         cell = column.Source switch
         {
-            ColumnSource.Partition => Cell.Of(record.Partition),
+            ColumnSource.Partition => Cell.Of((long)record.Partition),
             ColumnSource.Offset => Cell.Of(record.Offset),
             ColumnSource.Headers => Cell.OfText(FormatHeaders(record)),
             _ => record.Timestamp >= 0 && Instants.IsValid(record.Timestamp) ? new(CellKind.Instant, record.Timestamp) : default,

@@ -1,5 +1,8 @@
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.Sql.Engine;
 
 namespace Barnabas.Connect.Sql.Tables;
 
@@ -38,6 +41,10 @@ internal sealed class TopicField(string name)
     public string Name => name;
 
     public byte[] Utf8Name { get; } = Encoding.UTF8.GetBytes(name);
+
+    /// <summary>The name in quotes, and a colon.</summary>
+    public byte[] Label { get; } =
+    [.. "\""u8, .. JsonEncodedText.Encode(Encoding.UTF8.GetBytes(name), JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes, .. "\":"u8];
 
     /// <summary>The field that last followed this one, which saves a lookup.</summary>
     public TopicField? Next { get; set; }
@@ -79,9 +86,8 @@ internal sealed class TopicField(string name)
 
     /// <summary>Returns the column's type, or null if the field has had no value.</summary>
     /// <param name="keepsIntegers">Whether no fraction will follow the integers so far.</param>
-    /// <param name="isNumeric">Whether the query uses the field as a number.</param>
-    /// <param name="isRanked">Whether the order of the values matters, which differs for numbers in quotes.</param>
-    public ColumnType? FindType(bool keepsIntegers, bool isNumeric, bool isRanked)
+    /// <param name="use">What the query does with the field.</param>
+    public ColumnType? FindType(bool keepsIntegers, Use use)
     {
         var (fractions, missing) = (CountOf(JsonKind.Fraction), CountOf(JsonKind.NoReading));
         var texts = CountOf(JsonKind.Text) + CountOf(JsonKind.QuotedNumber) + CountOf(JsonKind.HugeInteger) + missing;
@@ -97,8 +103,12 @@ internal sealed class TopicField(string name)
             : texts >= Math.Max(booleans, containers) ? ColumnType.Text
             : booleans >= containers ? ColumnType.Boolean
             : ColumnType.Json;
-        isNumeric |= isRanked && total > 0 && (numbers + CountOf(JsonKind.QuotedNumber)) * MaxValuesPerNumber >= total - missing;
-        return isNumeric && (type is null or ColumnType.Text) ? number : type;
+        // The order of numbers in quotes differs from that of their text.
+        var ranksNumbers = use.HasFlag(Use.Rank) && total > 0 && (numbers + CountOf(JsonKind.QuotedNumber)) * MaxValuesPerNumber >= total - missing;
+        type = (ranksNumbers || use.HasFlag(Use.Number)) && (type is null or ColumnType.Text) ? number : type;
+        // Text is ranked against a date as it is, and so keeps its notation. A Unix epoch time is not.
+        var isTime = use.HasFlag(Use.Time) || (use.HasFlag(Use.Date) && type is ColumnType.Bigint or ColumnType.Real);
+        return isTime && !use.HasFlag(Use.Number) ? ColumnType.Timestamp : type;
     }
 
     private long CountOf(JsonKind kind) => _counts[(int)kind];
