@@ -38,6 +38,42 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
+    public async Task The_other_services_are_disabled_run_as_their_own_users_on_loopback_and_are_purged()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            install_package() { dpkg -i $packages/barnabas_*_amd64.deb > installed 2>&1 || { cat installed; exit 1; }; }
+            enabled() { ls /etc/systemd/system/multi-user.target.wants | grep barnabas- || true; }
+            install_package; enabled
+            ln -s /usr/lib/systemd/system/barnabas-connect.service /etc/systemd/system/multi-user.target.wants/
+            install_package; enabled
+            find /etc/barnabas-* -perm /o=rwx -o -name '*.dpkg-*'
+            value() { sed -n "s/^$2=//p" /usr/lib/systemd/system/$1.service; }
+            start() {
+              install -d -o $1 /var/log/$1
+              for file in $(value $1 EnvironmentFile); do . $file; done
+              (cd /; exec runuser -u $(value $1 User) -- env $(value $1 Environment) OPTIONS="$OPTIONS" sh -c "exec $(value $1 ExecStart)") > $1.out 2>&1 &
+            }
+            start barnabas; await /var/log/barnabas/server.log started
+            for service in barnabas-{connect,schema-registry,rest-proxy,console}; do
+              ! command -v systemd-analyze > /dev/null || systemd-analyze verify $service.service 2>&1 | grep barnabas || true
+              ! runuser -u $service -- test -r /etc/barnabas/server.properties || echo "$service can read the broker's passwords"
+              start $service
+            done
+            for path in 8083/connectors 8081/subjects 8082/brokers 8080/; do
+              curl -fsS --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null localhost:$path 2> failed || { cat failed *.out; exit 1; }
+            done
+            ss -ltnH | awk '$4 !~ /127\.0\.0\.1|\[::1\]/'
+            grep -E 'WARN|ERROR|denied' barnabas-*.out || true
+            mkdir /var/lib/barnabas-connect; touch /var/lib/barnabas-connect/rows
+            dpkg --purge barnabas 2>&1 | grep -o '/var/lib/barnabas-connect were kept'
+            enabled; find /etc /var/log -maxdepth 1 -name 'barnabas-*'
+            """
+        );
+        Assert.Equal("barnabas-connect.service\n/var/lib/barnabas-connect were kept\n", output);
+    }
+
+    [Fact]
     public async Task An_upgrade_keeps_edited_and_unedited_settings_and_the_data()
     {
         var output = await IsolatedShell.RunAsync(
