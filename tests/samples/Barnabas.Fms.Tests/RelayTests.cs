@@ -78,7 +78,13 @@ public sealed class RelayTests
     private static async Task<TestBroker> StartAsync()
     {
         var broker = await TestBroker.StartAsync();
-        await FmsTopics.CreateAsync([broker.BootstrapServers], ["in", "out"], Partitions, Environment(), TestContext.Current.CancellationToken);
+        await FmsTopics.CreateAsync(
+            FmsConnection.To([broker.BootstrapServers]),
+            ["in", "out"],
+            Partitions,
+            Environment(),
+            TestContext.Current.CancellationToken
+        );
         return broker;
     }
 
@@ -87,7 +93,7 @@ public sealed class RelayTests
     private static RelayOptions Options(TestBroker broker, string output) =>
         new()
         {
-            BootstrapServers = [broker.BootstrapServers],
+            Connection = FmsConnection.To([broker.BootstrapServers]),
             InputTopic = "in",
             OutputTopic = output,
             GroupId = "relay",

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Barnabas.Client;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
+using Barnabas.Fms.Machinery;
 using Barnabas.Fms.Readings;
 using Barnabas.Protocol;
 using Barnabas.Transport.Tls;
@@ -26,21 +27,20 @@ public sealed class ReadingProducer : IAsyncDisposable
     private readonly TextWriter _output;
 
     /// <summary>Creates the producer without starting to poll.</summary>
-    /// <param name="servers">Addresses of brokers.</param>
+    /// <param name="connection">The cluster.</param>
     /// <param name="topic">The destination topic. The key is the device id.</param>
     /// <param name="api">The API, as <c>http://host:port/</c>.</param>
     /// <param name="devices">The number of devices to poll, starting at id 1.</param>
     /// <param name="environment">The client environment.</param>
     /// <param name="output">Receives a line for each reading sent.</param>
-    public ReadingProducer(IReadOnlyList<string> servers, string topic, Uri api, int devices, ClientEnvironment environment, TextWriter output)
+    public ReadingProducer(FmsConnection connection, string topic, Uri api, int devices, ClientEnvironment environment, TextWriter output)
     {
         ArgumentNullException.ThrowIfNull(environment);
         (_topic, _api, _devices, _time, _output) = (topic, api, devices, environment.Time, output);
         _http = new HttpClient(CertificateValidator.WithDefaultTrust(new())) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxResponseBytes };
         _producer = new Producer<string?, ReadOnlyMemory<byte>?>(
-            new ProducerOptions
+            connection.Producer with
             {
-                BootstrapServers = servers,
                 ClientId = "fms-producer",
                 EnableIdempotence = true,
                 Linger = TimeSpan.Zero,

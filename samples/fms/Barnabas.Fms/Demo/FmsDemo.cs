@@ -26,7 +26,14 @@ public static class FmsDemo
         using var parquet = ParquetDirectory.Open(sinks.ParquetDirectory, options.DataFolder, world.Output);
         await using var plant = await DemoPipeline.StartAsync(world, options, stop);
         await using var running = new DemoSinks(world, plant, parquet is null ? sinks.RemoteTargets : [parquet.Target, .. sinks.RemoteTargets]);
-        var watch = new AlertWatch(plant.Servers, FmsTopics.SensorAlerts, fromBeginning: true, world.Environment, world.Output, world.IsTerminal);
+        var watch = new AlertWatch(
+            FmsConnection.To(plant.Servers),
+            FmsTopics.SensorAlerts,
+            fromBeginning: true,
+            world.Environment,
+            world.Output,
+            world.IsTerminal
+        );
         List<SinkProgress> progress;
         try
         {

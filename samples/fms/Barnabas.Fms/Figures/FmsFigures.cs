@@ -41,11 +41,11 @@ public static class FmsFigures
     {
         string[] servers = [node.BootstrapServer];
         var environment = world.Environment;
-        await FmsTopics.CreateAsync(servers, [FmsTopics.SensorData, FmsTopics.SensorAlerts], options.Partitions, environment, stop);
+        await FmsTopics.CreateAsync(FmsConnection.To(servers), [FmsTopics.SensorData, FmsTopics.SensorAlerts], options.Partitions, environment, stop);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var relay = new RelayOptions
         {
-            BootstrapServers = servers,
+            Connection = FmsConnection.To(servers),
             InputTopic = FmsTopics.SensorData,
             OutputTopic = FmsTopics.SensorAlerts,
             GroupId = "fms-analyser",

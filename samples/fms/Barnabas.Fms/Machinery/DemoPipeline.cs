@@ -106,7 +106,13 @@ internal sealed class DemoPipeline : IAsyncDisposable
             $"node       serves Kafka clients on {Node.BootstrapServer}, Kafka Connect on {Node.Connect!.Address.AbsoluteUri.TrimEnd('/')}, in "
                 + $"process {Node.ProcessId.ToString(CultureInfo.InvariantCulture)}"
         );
-        await FmsTopics.CreateAsync(Servers, [FmsTopics.SensorData, FmsTopics.SensorAlerts, FmsTopics.CriticalAlerts], Partitions, _world.Environment, stop);
+        await FmsTopics.CreateAsync(
+            FmsConnection.To(Servers),
+            [FmsTopics.SensorData, FmsTopics.SensorAlerts, FmsTopics.CriticalAlerts],
+            Partitions,
+            _world.Environment,
+            stop
+        );
         await PutConnectorsAsync(stop);
         await _world.WriteLineAsync($"connectors {SourceConnector} (HTTP source) -> {FmsTopics.SensorData} -> fms-storage (JDBC sink)");
         _relays.Add(
@@ -137,7 +143,7 @@ internal sealed class DemoPipeline : IAsyncDisposable
     private RelayOptions RelayTo(string input, string output, string group) =>
         new()
         {
-            BootstrapServers = Servers,
+            Connection = FmsConnection.To(Servers),
             InputTopic = input,
             OutputTopic = output,
             GroupId = group,

@@ -19,17 +19,22 @@ public static class FmsTopics
     /// <summary>Creates the topics that do not exist yet.</summary>
     /// <exception cref="KafkaException">A topic cannot be created.</exception>
     public static async Task CreateAsync(
-        IReadOnlyList<string> servers,
+        FmsConnection connection,
         IReadOnlyList<string> names,
         int partitions,
         ClientEnvironment environment,
         CancellationToken stop
     )
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = servers }, environment);
+        await using var admin = new AdminClient(connection.Admin, environment);
+
+        // An existing topic needs no Create ACL.
+        var missing = names.Except((await admin.ListTopicsAsync(cancellationToken: stop)).Select(topic => topic.Name)).ToList();
+        if (missing.Count == 0)
+            return;
         var outcomes = await admin.CreateTopicsAsync(
             [
-                .. names.Select(name => new NewTopic
+                .. missing.Select(name => new NewTopic
                 {
                     Name = name,
                     PartitionCount = partitions,

@@ -48,9 +48,8 @@ internal sealed class RecordRelay : IAsyncDisposable, IRebalanceListener
         _time = environment.Time;
         _logger = environment.LoggerFactory.CreateLogger("Barnabas.Fms.Relay");
         _consumer = new Consumer<object?, object?>(
-            new ConsumerOptions
+            options.Connection.Consumer with
             {
-                BootstrapServers = options.BootstrapServers,
                 ClientId = options.GroupId,
                 GroupId = options.GroupId,
                 EnableAutoCommit = false,
@@ -63,9 +62,8 @@ internal sealed class RecordRelay : IAsyncDisposable, IRebalanceListener
             environment
         );
         _producer = new Producer<ReadOnlyMemory<byte>?, ReadOnlyMemory<byte>?>(
-            new ProducerOptions
+            options.Connection.Producer with
             {
-                BootstrapServers = options.BootstrapServers,
                 ClientId = options.GroupId,
                 EnableIdempotence = true,
                 Linger = options.Linger,

@@ -1,10 +1,12 @@
+using Barnabas.Fms.Machinery;
+
 namespace Barnabas.Fms.Relaying;
 
 /// <summary>Options for a relay between two topics.</summary>
 public sealed record RelayOptions
 {
-    /// <summary>Addresses of brokers, each <c>host:port</c>.</summary>
-    public required IReadOnlyList<string> BootstrapServers { get; init; }
+    /// <summary>The cluster.</summary>
+    public required FmsConnection Connection { get; init; }
 
     /// <summary>The topic to read.</summary>
     public required string InputTopic { get; init; }

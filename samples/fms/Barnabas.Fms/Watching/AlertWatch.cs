@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
+using Barnabas.Fms.Machinery;
 using Barnabas.Protocol;
 
 namespace Barnabas.Fms.Watching;
@@ -13,7 +14,7 @@ public sealed class AlertWatch
     private static readonly TimeSpan SummaryInterval = TimeSpan.FromSeconds(10);
 
     private readonly AlertBoard _board;
-    private readonly IReadOnlyList<string> _servers;
+    private readonly FmsConnection _connection;
     private readonly string _topic;
     private readonly bool _fromBeginning;
     private readonly ClientEnvironment _environment;
@@ -29,16 +30,16 @@ public sealed class AlertWatch
     private int _tableLines;
 
     /// <summary>A view of a topic.</summary>
-    /// <param name="servers">Addresses of brokers.</param>
+    /// <param name="connection">The cluster.</param>
     /// <param name="topic">The topic that the analyser writes.</param>
     /// <param name="fromBeginning">Whether to include existing records.</param>
     /// <param name="environment">The client environment.</param>
     /// <param name="output">The output writer.</param>
     /// <param name="isTerminal">Whether the output is a terminal that supports ANSI sequences.</param>
-    public AlertWatch(IReadOnlyList<string> servers, string topic, bool fromBeginning, ClientEnvironment environment, TextWriter output, bool isTerminal)
+    public AlertWatch(FmsConnection connection, string topic, bool fromBeginning, ClientEnvironment environment, TextWriter output, bool isTerminal)
     {
         ArgumentNullException.ThrowIfNull(environment);
-        (_servers, _topic, _fromBeginning, _environment, _output, _isTerminal) = (servers, topic, fromBeginning, environment, output, isTerminal);
+        (_connection, _topic, _fromBeginning, _environment, _output, _isTerminal) = (connection, topic, fromBeginning, environment, output, isTerminal);
         _board = new AlertBoard(environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
         _started = _lastFrame = _lastSummary = environment.Time.GetTimestamp();
     }
@@ -54,9 +55,8 @@ public sealed class AlertWatch
     public async Task RunAsync(CancellationToken stop)
     {
         await using var consumer = new Consumer<object?, ReadOnlyMemory<byte>?>(
-            new ConsumerOptions
+            _connection.Consumer with
             {
-                BootstrapServers = _servers,
                 EnableAutoCommit = false,
                 AutoOffsetReset = _fromBeginning ? OffsetReset.Earliest : OffsetReset.Latest,
             },

@@ -19,7 +19,7 @@ internal sealed class AnalyserCommand : Verb
             "usage: barnabas fms analyser [OPTION...]\nClassifies readings as NORMAL or CRITICAL using moving averages, thresholds and failures, "
                 + "then writes and displays the results. Delivery is at least once: offsets are committed after the results are acknowledged."
         );
-        var servers = FmsRun.BootstrapServer(parser);
+        var connection = FmsRun.Connection(parser);
         var input = parser.Value("--input", "The topic to consume readings from.", defaultValue: FmsTopics.SensorData, metavar: "TOPIC");
         var output = parser.Value("--output", "The topic to write results to.", defaultValue: FmsTopics.SensorAlerts, metavar: "TOPIC");
         var group = parser.Value("--group", "The consumer group; several analysers of one group share the work.", defaultValue: "fms-analyser");
@@ -30,7 +30,7 @@ internal sealed class AnalyserCommand : Verb
         var options = parser.Parse(arguments);
         var relay = new RelayOptions
         {
-            BootstrapServers = FmsRun.Servers(options, servers),
+            Connection = connection(options),
             InputTopic = options.Required(input),
             OutputTopic = options.Required(output),
             GroupId = options.Required(group),
@@ -42,10 +42,10 @@ internal sealed class AnalyserCommand : Verb
             WindowReadings = FmsRun.Number(options, window, 1, 10_000),
         };
         var environment = ToolEnvironment.Of(context);
-        await FmsTopics.CreateAsync(relay.BootstrapServers, [relay.InputTopic, relay.OutputTopic], Partitions, environment, context.Stop);
+        await FmsTopics.CreateAsync(relay.Connection, [relay.InputTopic, relay.OutputTopic], Partitions, environment, context.Stop);
         var running = Relays.AnalyseAsync(relay, analysis, new RelayProgress(), environment, context.Stop);
         if (!options.Has(quiet))
-            await new AlertWatch(relay.BootstrapServers, relay.OutputTopic, fromBeginning: false, environment, context.Out, context.IsTerminal).RunAsync(
+            await new AlertWatch(relay.Connection, relay.OutputTopic, fromBeginning: false, environment, context.Out, context.IsTerminal).RunAsync(
                 context.Stop
             );
         await running;

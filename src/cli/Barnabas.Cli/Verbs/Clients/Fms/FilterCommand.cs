@@ -15,7 +15,7 @@ internal sealed class FilterCommand : Verb
         var parser = new ArgumentParser(
             "usage: barnabas fms filter --keyword WORD [OPTION...]\nCopies records whose value contains a keyword from one topic to another, at least once."
         );
-        var servers = FmsRun.BootstrapServer(parser);
+        var connection = FmsRun.Connection(parser);
         var keyword = parser.Value("--keyword", "REQUIRED: The keyword to match. Repeat the option to match any of several.");
         var ignoreCase = parser.Flag("--ignore-case", "Ignore ASCII case when matching.");
         var input = parser.Value("--input", "The topic to consume from.", defaultValue: FmsTopics.SensorAlerts, metavar: "TOPIC");
@@ -29,13 +29,13 @@ internal sealed class FilterCommand : Verb
             throw new OptionException("--input and --output are the same topic: records would loop indefinitely");
         var relay = new RelayOptions
         {
-            BootstrapServers = FmsRun.Servers(options, servers),
+            Connection = connection(options),
             InputTopic = options.Required(input),
             OutputTopic = options.Required(output),
             GroupId = options.Required(group),
         };
         var environment = ToolEnvironment.Of(context);
-        await FmsTopics.CreateAsync(relay.BootstrapServers, [relay.InputTopic, relay.OutputTopic], Partitions, environment, context.Stop);
+        await FmsTopics.CreateAsync(relay.Connection, [relay.InputTopic, relay.OutputTopic], Partitions, environment, context.Stop);
         context.Out.WriteLine($"{relay.InputTopic} -> {string.Join(" or ", options.ValuesOf(keyword))} -> {relay.OutputTopic}; Ctrl+C stops it.");
         await context.Out.FlushAsync();
         var progress = new RelayProgress();

@@ -5,6 +5,7 @@ using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Fms.Machinery;
 using Barnabas.Server;
+using Barnabas.Server.Jvm;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Verbs.Clients.Fms;
@@ -75,11 +76,17 @@ internal static class FmsRun
             );
     }
 
-    /// <summary>Addresses of brokers.</summary>
-    public static IReadOnlyList<string> Servers(ArgumentSet options, Argument option) =>
-        options.Required(option).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    /// <summary>Adds the --bootstrap-server option.</summary>
-    public static Argument BootstrapServer(ArgumentParser parser) =>
-        parser.Value("--bootstrap-server", "The brokers, as HOST1:PORT1,HOST2:PORT2.", defaultValue: "localhost:9092", metavar: "HOST:PORT");
+    /// <summary>Adds the connection options, and returns the function that reads them.</summary>
+    public static Func<ArgumentSet, FmsConnection> Connection(ArgumentParser parser)
+    {
+        var servers = parser.Value("--bootstrap-server", "The brokers, as HOST1:PORT1,HOST2:PORT2.", defaultValue: "localhost:9092", metavar: "HOST:PORT");
+        var config = parser.Value("--command-config", "Client properties, such as security settings.", metavar: "FILE");
+        return options =>
+        {
+            var properties = ToolClients.LoadClientProperties(options.ValueOf(config));
+            if (options.Has(servers) || !properties.ContainsKey("bootstrap.servers"))
+                properties["bootstrap.servers"] = options.Required(servers);
+            return new(LoginFile.Complete(properties));
+        };
+    }
 }

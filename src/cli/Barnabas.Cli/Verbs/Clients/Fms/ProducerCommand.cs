@@ -13,7 +13,7 @@ internal sealed class ProducerCommand : Verb
         var parser = new ArgumentParser(
             "usage: barnabas fms producer [--test] [OPTION...]\nPolls the FMS API for each device and sends the readings to a topic, keyed by device number."
         );
-        var servers = FmsRun.BootstrapServer(parser);
+        var connection = FmsRun.Connection(parser);
         var topic = parser.Value("--topic", "The topic to write readings to.", defaultValue: FmsTopics.SensorData);
         var api = parser.Value("--api", "The FMS API.", defaultValue: "http://localhost:8000/", metavar: "URL");
         var devices = parser.Value("--devices", "The number of devices to poll, numbered from 1.", defaultValue: "5", metavar: "N");
@@ -24,7 +24,7 @@ internal sealed class ProducerCommand : Verb
             throw new OptionException($"Invalid value for --api: {options.Required(api)}; it must be http://HOST:PORT/");
         var pollInterval = TimeSpan.FromMilliseconds(FmsRun.Number(options, interval, 10, 3_600_000));
         await using var producer = new ReadingProducer(
-            FmsRun.Servers(options, servers),
+            connection(options),
             options.Required(topic),
             address,
             FmsRun.Number(options, devices, 1, 10_000),

@@ -13,12 +13,12 @@ internal sealed class WatchCommand : Verb
         var parser = new ArgumentParser(
             "usage: barnabas fms watch [OPTION...]\nDisplays the analyser's output topic, as a table on a terminal or as lines otherwise."
         );
-        var servers = FmsRun.BootstrapServer(parser);
+        var connection = FmsRun.Connection(parser);
         var topic = parser.Value("--topic", "The output topic of the analyser or the filter.", defaultValue: FmsTopics.SensorAlerts);
         var fromBeginning = parser.Flag("--from-beginning", "Also show existing records.");
         var options = parser.Parse(arguments);
         await new AlertWatch(
-            FmsRun.Servers(options, servers),
+            connection(options),
             options.Required(topic),
             options.Has(fromBeginning),
             ToolEnvironment.Of(context),
