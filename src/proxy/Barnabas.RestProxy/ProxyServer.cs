@@ -4,6 +4,7 @@ using Barnabas.RestProxy.Callers;
 using Barnabas.RestProxy.Records;
 using Barnabas.RestProxy.Rest;
 using Barnabas.Transport;
+using Barnabas.Transport.Tls;
 using Barnabas.Web;
 using Barnabas.Web.Rest;
 using Microsoft.Extensions.Logging;
@@ -23,6 +24,12 @@ internal sealed class ProxyServer(HttpServer http, CallerAccess callers, SchemaE
 
     /// <summary>The listeners' URLs, with the ports that were bound.</summary>
     public IReadOnlyList<string> Addresses { get; } = addresses;
+
+    /// <summary>The expiry of the certificate of each HTTPS listener.</summary>
+    public IEnumerable<(string Address, DateTimeOffset Expiry)> Certificates =>
+        Addresses.Where(address => address.StartsWith("https:", StringComparison.Ordinal)).Select(address => (address, Tls!.CertificateExpiry!.Value));
+
+    private TlsContext? Tls { get; init; }
 
     /// <param name="properties">The contents of <c>kafka-rest.properties</c>.</param>
     /// <param name="environment">The environment of the Kafka clients.</param>
@@ -54,7 +61,7 @@ internal sealed class ProxyServer(HttpServer http, CallerAccess callers, SchemaE
             var http = await HttpServer.StartAsync(sockets, handler, server, time, logger);
             var addresses = rest.Listeners.Zip(http.EndPoints, (listener, bound) => listener.AddressOf(bound)).ToList();
             ProxyLogMessages.Started(logger, string.Join(", ", addresses));
-            return new ProxyServer(http, callers, schemas, addresses, time);
+            return new ProxyServer(http, callers, schemas, addresses, time) { Tls = rest.Tls };
         }
         catch
         {

@@ -26,7 +26,7 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
         if (ScramMechanism.Find(mechanism) is { } scram)
         {
             var login = LoginOf(options);
-            var isToken = string.Equals(login["tokenauth"], "true", StringComparison.OrdinalIgnoreCase);
+            var isToken = IsToken(login);
             var (user, password) = (Required(login, "username"), Required(login, "password"));
             return new(mechanism, _ => new ScramClient(scram, user, password, isToken));
         }
@@ -65,6 +65,22 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
         SaslOptions options,
         ClientEnvironment environment
     ) => options.Mechanism == SaslMechanisms.OAuthBearer ? TokenSourceOf(options, OAuthLoginOf(options), environment) : null;
+
+    public static JaasEntry LoginOf(SaslOptions options)
+    {
+        var text = options[JaasKey]
+            ?? throw new ConfigException(
+                "Could not find a 'KafkaClient' entry in the JAAS configuration. Set sasl.jaas.config, or Sasl.Username and Sasl.Password in a .NET "
+                    + $"application. The command-line tools also read a login file named by {LoginModules.FileProperty}FILE in KAFKA_OPTS"
+            );
+        var entry = JaasConfig.ParseSingle(JaasKey, text);
+        return LoginModules.SpeaksFor(entry, options.Mechanism)
+            ? entry
+            : throw new ConfigException($"sasl.jaas.config: {entry.Module} does not support {options.Mechanism}").Because(FailureCause.MechanismOfOtherModule);
+    }
+
+    /// <summary>Whether a SCRAM login uses a delegation token.</summary>
+    public static bool IsToken(JaasEntry login) => string.Equals(login["tokenauth"], "true", StringComparison.OrdinalIgnoreCase);
 
     private static JaasEntry OAuthLoginOf(SaslOptions options) =>
         options[JaasKey] is null ? new JaasEntry(LoginModules.ModuleOf(options.Mechanism), new Dictionary<string, string>()) : LoginOf(options);
@@ -127,19 +143,6 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
         {
             throw new ConfigException($"{JaasKey}: {e.Message}");
         }
-    }
-
-    private static JaasEntry LoginOf(SaslOptions options)
-    {
-        var text = options[JaasKey]
-            ?? throw new ConfigException(
-                "Could not find a 'KafkaClient' entry in the JAAS configuration. Set sasl.jaas.config, or Sasl.Username and Sasl.Password in a .NET "
-                    + $"application. The command-line tools also read a login file named by {LoginModules.FileProperty}FILE in KAFKA_OPTS"
-            );
-        var entry = JaasConfig.ParseSingle(JaasKey, text);
-        return LoginModules.SpeaksFor(entry, options.Mechanism)
-            ? entry
-            : throw new ConfigException($"sasl.jaas.config: {entry.Module} does not support {options.Mechanism}").Because(FailureCause.MechanismOfOtherModule);
     }
 
     private static string Credential(JaasEntry login, string option, string setting) =>

@@ -53,6 +53,8 @@ internal sealed class DeadLetterQueue(
     /// <summary>Creates the topic instead of the admin client, or null.</summary>
     internal TopicCreation? Creation { get; init; }
 
+    private Denials Denials => new(Cluster.Time);
+
     /// <summary>Creates the topic if it does not exist.</summary>
     /// <exception cref="ConnectException">It cannot be created.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -74,8 +76,10 @@ internal sealed class DeadLetterQueue(
             outcome = (await client.CreateTopicsAsync([topic with { ReplicationFactor = -1 }], cancellationToken: cancellationToken))[topic.Name];
         }
 
-        if (!outcome.IsSuccess && outcome.Error!.ErrorCode != ErrorCode.TopicAlreadyExists)
-            throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {outcome.Error.Message}", outcome.Error);
+        if (outcome.Error is null or { ErrorCode: ErrorCode.TopicAlreadyExists })
+            return;
+        var reason = Denials.OfCreation(outcome.Error, client.Cluster.Options, topic.Name);
+        throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {reason}", outcome.Error);
     }
 
     /// <summary>Returns true when the record is stored, or false if it was logged as too large for the topic.</summary>
@@ -98,7 +102,8 @@ internal sealed class DeadLetterQueue(
         }
         catch (KafkaException error)
         {
-            throw new ConnectException($"The record {record.Location} could not be written to the dead letter topic {topic.Name}: {error.Message}", error);
+            var reason = Denials.OfProducer(error, producer.Options, topic.Name);
+            throw new ConnectException($"The record {record.Location} could not be written to the dead letter topic {topic.Name}: {reason}", error);
         }
         finally
         {

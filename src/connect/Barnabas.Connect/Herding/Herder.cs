@@ -71,7 +71,7 @@ internal sealed class Herder : ITaskListener, IAsyncDisposable
         _writer = new ConfigWriter(configs, group, logger);
         _leader = new LeaderClient(configs, group, _writer, others, options, _loop, _requests);
         _fencing = new ZombieFencing(plugins, configs, group, worker, secrets, _writer, _leader, _requests, options.IsExactlyOnce, logger);
-        var counts = new LocalCounts();
+        var counts = Counts = new LocalCounts(time);
         _losses = new LossLedger(configs, status, options.WorkerId, time, logger);
         _queries = new ConnectorQueries(plugins, configs, status, counts, _losses, secrets, worker.Overrides, options);
         _topics = new ActiveTopics(configs, status, options);
@@ -106,6 +106,12 @@ internal sealed class Herder : ITaskListener, IAsyncDisposable
 
     /// <summary>The ID that this worker writes into statuses.</summary>
     internal string WorkerId => _options.WorkerId;
+
+    /// <summary>The counts of this worker's tasks.</summary>
+    internal LocalCounts Counts { get; }
+
+    /// <summary>Why this worker cannot use its group or its internal topics, or null.</summary>
+    internal string? Problem => _group.Problem ?? (_offsets as KafkaOffsetStore)?.Problem ?? (_statuses as KafkaStatusStore)?.Problem;
 
     /// <summary>Completes with the name of an internal topic that has lost records. The owner must then replace this herder, whose state is invalid.</summary>
     internal Task<string> Truncated { get; }
@@ -240,8 +246,7 @@ internal sealed class Herder : ITaskListener, IAsyncDisposable
     void ITaskListener.OnTopic(ConnectorTaskId task, string topic) => _topics.Record(task, topic);
 
     /// <summary>Returns why this worker cannot manage connectors, or null if it is healthy (KIP-1017).</summary>
-    internal async Task<string?> FindProblemAsync() =>
-        await _loop.FindProblemAsync() ?? _group.Problem ?? (_offsets as KafkaOffsetStore)?.Problem ?? (_statuses as KafkaStatusStore)?.Problem;
+    internal async Task<string?> FindProblemAsync() => await _loop.FindProblemAsync() ?? Problem;
 
     /// <summary>Returns a connector's configuration and status; null if it lacks either.</summary>
     internal (ConnectorInfo Info, ConnectorStatus Status)? Describe(string name) => _queries.Describe(name);

@@ -1,3 +1,6 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Networking;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.ErrorHandling;
@@ -27,6 +30,7 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
     private readonly TruncationRouter _truncations;
     private ITimer? _sendDeadline;
     private int _failedPolls;
+    private (ConsumerOptions, AdminClientOptions)? _reader;
 
     private protected AbstractWorkerSourceTask(
         ConnectorTaskId id,
@@ -201,6 +205,16 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
         await CloseProducersAsync();
     }
 
+    // Any other denial comes from a client of the plugin.
+    private protected override string? ExplainDenial(KafkaException error) =>
+        Setup.Transactions is { } transactions
+        && (
+            error.ErrorCode == ErrorCode.TransactionalIdAuthorizationFailed
+            || ErrorClassification.UnauthorizedTopicsOf(error).Contains(transactions.OffsetsTopic)
+        )
+            ? Denials.OfProducer(error, Setup.Producer.Options, transactions.OffsetsTopic)
+            : null;
+
     private protected override Task DisposePipelineAsync() =>
         Setup.Pipeline.CloseAsync((plugin, error) => TaskLogMessages.CloseFailed(Logger, Id, $"{plugin}: {error.Message}", error));
 
@@ -259,8 +273,8 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
     private protected static bool IsCausedByTopic(KafkaException error) =>
         error.ErrorCode is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidTopicException;
 
-    private protected static ConnectException SendFailure(RecordOrigin record, KafkaException error) =>
-        new($"Unrecoverable exception from producer send for the record {record}: {error.Message}", error);
+    private protected ConnectException SendFailure(RecordOrigin record, KafkaException error) =>
+        new($"Unrecoverable exception from producer send for the record {record}: {Denials.OfProducer(error, Setup.Producer.Options, record.Topic)}", error);
 
     /// <summary>Passes a record to the producer, which waits while it lacks metadata or buffer memory.</summary>
     private protected ValueTask EnqueueAsync(ProducerRecord<byte[]?, byte[]?> record, CompressionType? codec, IDeliveryHandler handler, object? state)
@@ -372,7 +386,7 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
                 Paused = (partition, reason) => SourceTaskLogMessages.PartitionPaused(Logger, Id, partition, reason.TrimEnd('.')),
                 Changed = Waits.PartitionsPaused,
             },
-            ReaderOptions = Setup.ReaderOptions,
+            ReaderOptions = Setup.ReaderOptions is { } readerOptions ? () => (_reader = readerOptions()).Value : null,
             FindClusterId = FindClusterIdAsync,
             SetSendFailure = (partition, error) =>
             {
@@ -428,6 +442,10 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
             Waits.Failed(error.Message);
             await BackOffAsync(ExponentialBackoff.After(++_failedPolls, FirstBackoff, MaxBackoff));
             return [];
+        }
+        catch (ConnectException error) when (_reader is var (consumer, _) && error.InnerException is KafkaException denial && Denials.IsDenial(denial))
+        {
+            throw new ConnectException(Denials.OfConsumer(denial, consumer), error);
         }
     }
 

@@ -36,6 +36,9 @@ internal sealed class RecordLedger(TimeProvider time)
     /// <summary>Masks the connector's secrets in the reasons. Set before the task starts.</summary>
     public SecretMask Mask { get; set; } = new([]);
 
+    /// <summary>Called when the dead letter topic has stored records. Set before the task starts.</summary>
+    public Action? DeadLettered { get; set; }
+
     /// <summary>Whether the task has ended, so that its buffered records are left to its successor.</summary>
     public bool IsClosed => _isClosed;
 
@@ -44,7 +47,12 @@ internal sealed class RecordLedger(TimeProvider time)
     /// <summary>Removes buffered records that will be read again, by this task or another.</summary>
     public void Release(long count) => Interlocked.Add(ref _read, -count);
 
-    public void Settle(RecordOutcome outcome, long count = 1) => Interlocked.Add(ref _outcomes[(int)outcome], count);
+    public void Settle(RecordOutcome outcome, long count = 1)
+    {
+        Interlocked.Add(ref _outcomes[(int)outcome], count);
+        if (outcome == RecordOutcome.DeadLettered && count > 0)
+            DeadLettered?.Invoke();
+    }
 
     /// <summary>Sets the reason for the latest skipped or dead-lettered record.</summary>
     public void Explain(string reason) => _lastSkip = new Skip(reason, time.GetUtcNow());

@@ -182,8 +182,10 @@ internal sealed class SinkCommitter(
         _failedAt = time.GetTimestamp();
 
         // The next poll handles a rebalance or a lost membership.
-        if (error is not (CommitFailedException or KafkaException { ErrorCode: ErrorCode.RebalanceInProgress }))
-            Problem = $"Kafka to commit the offsets of group {setup.Consumer.Options.GroupId}: {error.Message}";
+        if (error is CommitFailedException or KafkaException { ErrorCode: ErrorCode.RebalanceInProgress })
+            return;
+        var reason = error is KafkaException cause ? new Denials(time).OfConsumer(cause, setup.Consumer.Options) : error.Message;
+        Problem = $"Kafka to commit the offsets of group {setup.Consumer.Options.GroupId}: {reason}";
     }
 
     private sealed record Commit(Dictionary<TopicPartition, OffsetAndMetadata> Offsets, CancellationTokenSource Cancellation, Task<Exception?> Result);

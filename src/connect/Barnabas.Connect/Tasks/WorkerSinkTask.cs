@@ -193,6 +193,8 @@ internal sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         return CloseClientsAsync();
     }
 
+    private protected override string ExplainDenial(KafkaException error) => Denials.OfConsumer(error, _setup.Consumer.Options);
+
     /// <inheritdoc/>
     private protected override async Task DisposePipelineAsync()
     {

@@ -3,6 +3,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Threading;
 using Barnabas.Connect.Worker;
+using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -92,6 +93,9 @@ internal abstract class WorkerTask
     /// <summary>The clock.</summary>
     protected TimeProvider Time { get; }
 
+    /// <summary>Explains the authorization errors of the task's clients.</summary>
+    private protected Denials Denials => field ??= new(Time);
+
     /// <summary>The task's logger.</summary>
     protected ILogger Logger { get; }
 
@@ -177,6 +181,9 @@ internal abstract class WorkerTask
 
     /// <summary>Disposes converters and transforms. The last step, after the plugin has stopped; runs even if the plugin was never started.</summary>
     private protected virtual Task DisposePipelineAsync() => Task.CompletedTask;
+
+    /// <summary>Explains an authorization error that has ended the task's loop. Returns null if the client is unknown.</summary>
+    private protected virtual string? ExplainDenial(KafkaException error) => null;
 
     /// <summary>Fails the task from outside its loop, and cancels <see cref="Stopping"/> to end a call that waits. Thread-safe.</summary>
     private protected void Fail(Exception error)
@@ -317,6 +324,10 @@ internal abstract class WorkerTask
         catch (OperationCanceledException) when (Stopping.IsCancellationRequested)
         {
             // A normal stop.
+        }
+        catch (KafkaException denial) when (Denials.IsDenial(denial) && ExplainDenial(denial) is { } explanation)
+        {
+            Interlocked.CompareExchange(ref _failure, new ConnectException(explanation, denial), null);
         }
         catch (Exception failure)
         {

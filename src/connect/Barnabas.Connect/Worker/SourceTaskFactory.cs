@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Producer;
+using Barnabas.Client.Security;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
@@ -57,9 +58,13 @@ internal sealed class SourceTaskFactory(
         await clients.VerifyAccessAsync(cancellationToken);
         List<string> ids = [.. Enumerable.Range(0, tasks).Select(task => TransactionalId(new ConnectorTaskId(name, task)))];
         var outcomes = await admin.FenceProducersAsync(ids, cancellationToken: cancellationToken);
-        foreach (var outcome in outcomes.Values)
-            if (!outcome.IsSuccess)
-                throw new ConnectException($"Failed to fence the tasks of connector {name}: {outcome.Error!.Message}", outcome.Error);
+        foreach (var (id, outcome) in outcomes)
+        {
+            if (outcome.Error is not { } error)
+                continue;
+            var reason = new Denials(environment.Time).Explain(error, admin.Cluster.Options, $"Write on transactional ID {id}");
+            throw new ConnectException($"Failed to fence the tasks of connector {name}: {reason}", error);
+        }
     }
 
     /// <summary>The store with a connector's offsets. It opens a connector-specific topic on demand, so the caller need not start or stop it.</summary>
@@ -116,10 +121,17 @@ internal sealed class SourceTaskFactory(
                     == await IdentifyAsync(WorkerComponentFactory.AdminOptions(config), environment, cancellationToken);
             return new OpenOffsetTopic(store, isWorkerTopic);
         }
-        catch
+        catch (Exception error)
         {
             await store.StopAsync();
-            throw;
+            if (error.GetBaseException() is not KafkaException { ErrorCode: ErrorCode.TopicAuthorizationFailed } denial)
+                throw;
+            var denials = new Denials(environment.Time);
+            throw new ConnectException(
+                $"Failed to open the connector's offsets topic: {denials.OfCreation(denial, options.Admin, options.Topic.Name)} Its consumer needs Read on it, "
+                    + $"as {ClientPrincipal.Describe(options.Consumer, environment.Time)}.",
+                error
+            );
         }
     }
 

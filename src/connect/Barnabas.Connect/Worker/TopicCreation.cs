@@ -5,6 +5,7 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.Tasks;
 using Barnabas.Connect.Transforms;
 using Barnabas.Protocol;
 
@@ -109,7 +110,7 @@ internal sealed class TopicCreation(IReadOnlyDictionary<string, string> connecto
 
         throw new ConnectException(
             $"Task failed to create new topic {topic}. Ensure that the task is authorized to create topics or that the topic exists and restart the task: "
-                + error.Message,
+                + new Denials(environment.Time).OfCreation(error, options, topic),
             error
         );
     }

@@ -14,12 +14,17 @@ namespace Barnabas.WorkerHost.Metrics;
 internal sealed class WorkerTelemetry : IAsyncDisposable
 {
     private readonly PluginMetrics _metrics;
-    private volatile Func<IEnumerable<MetricSample>>? _additional;
+    private readonly Func<IEnumerable<MetricSample>> _readStates;
+    private volatile ConnectNode? _worker;
     private volatile Func<IEnumerable<(string Address, DateTimeOffset Expiry)>> _certificates = () => [];
     private IAsyncDisposable? _endpoint;
     private IAsyncDisposable? _export;
 
-    private WorkerTelemetry(ILogger logger) => _metrics = new PluginMetrics(logger);
+    private WorkerTelemetry(TimeProvider time, ILogger logger, Func<IEnumerable<MetricSample>>? readStates = null)
+    {
+        _metrics = new PluginMetrics(logger);
+        _readStates = readStates ?? (() => TaskStateMetrics.Read(_worker?.Herder, time.GetUtcNow()));
+    }
 
     /// <summary>Starts the exports in a worker's configuration; returns null if it has none.</summary>
     /// <exception cref="Configuration.ConfigException">An address is not valid.</exception>
@@ -28,7 +33,7 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
         WorkerConfig config,
         TimeProvider time,
         ILoggerFactory loggers,
-        Func<IEnumerable<MetricSample>>? additional = null
+        Func<IEnumerable<MetricSample>>? readStates = null
     )
     {
         var address = config.Values.GetString("barnabas.metrics.listener");
@@ -38,7 +43,7 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
         if (address.Length == 0 && otlp is null)
             return null;
         var logger = loggers.CreateLogger("Barnabas.Telemetry");
-        var telemetry = new WorkerTelemetry(logger) { _additional = additional };
+        var telemetry = new WorkerTelemetry(time, logger, readStates);
         try
         {
             if (address.Length > 0)
@@ -72,15 +77,15 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
         if (node.MetricsEndPoint is null && otlp is null)
             return null;
         var logger = loggers.CreateLogger("Barnabas.Telemetry");
-        var telemetry = new WorkerTelemetry(logger);
+        var telemetry = new WorkerTelemetry(time, logger);
         node.ServeAdditionalMetrics(telemetry.Read);
         if (otlp is not null)
             telemetry.StartExport(otlp with { TracesRatio = 0, IsWorker = true }, time, logger);
         return telemetry;
     }
 
-    /// <summary>Exports the states of a started worker's tasks as the additional metrics.</summary>
-    public void ExportTaskStates(ConnectNode node) => _additional = () => TaskStateMetrics.Read(node.Herder);
+    /// <summary>Exports the states of a started worker's connectors and tasks.</summary>
+    public void ExportTaskStates(ConnectNode node) => _worker = node;
 
     /// <summary>Exports the expiry of the certificates of the HTTPS listeners.</summary>
     public void ExportCertificates(Func<IEnumerable<(string Address, DateTimeOffset Expiry)>> read) => _certificates = read;
@@ -95,7 +100,7 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
     }
 
     private IReadOnlyList<MetricSample> Read() =>
-        [.. _metrics.Read(), .. _additional?.Invoke() ?? [], .. _certificates().Select(one => CertificateMetrics.Expiry(one.Address, one.Expiry))];
+        [.. _metrics.Read(), .. _readStates(), .. _certificates().Select(one => CertificateMetrics.Expiry(one.Address, one.Expiry))];
 
     // A separate method, so that OpenTelemetry is loaded only if it is used.
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -59,6 +59,7 @@ internal sealed class FlowRunner(DedicatedWorker worker, bool isEnabled, ClientE
     public IEnumerable<MetricSample> ReadMetrics()
     {
         var statuses = Statuses().Select(entry => entry.Status).ToList();
+        yield return Gauge("enabled", "Whether the flow replicates topics, rather than only writing heartbeats.", isEnabled ? 1 : 0);
         yield return Gauge("started", "Whether this process has started the flow's worker.", _herder is null ? 0 : 1);
         yield return Gauge("failed", "The flow's failed connectors and tasks.", statuses.Count(status => status.State == RunState.Failed));
         yield return Gauge("blocked", "The flow's connectors and tasks that report a wait reason.", statuses.Count(status => status.Waiting is not null));

@@ -31,6 +31,7 @@ public sealed class AlertTests
             ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaSegmentsDamaged", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]
         ),
         (ExceedGroupStateLimit, ["KafkaMemoryLimitReached"]),
+        (StopConsuming, ["KafkaConsumerStalled"]),
         (ThrottleScrubbing, ["KafkaScrubOverdue"]),
         (StallCompaction, ["KafkaLogCleanerStalled"]),
         (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
@@ -47,9 +48,10 @@ public sealed class AlertTests
         var alerts = Regex.Matches(File.ReadAllText(Promtool.PathOf("alerts.yml")), @"alert: (\w+)").Select(match => match.Groups[1].Value).ToHashSet();
         var manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "monitoring.md"));
 
-        Assert.Equal(alerts, Faults.SelectMany(fault => fault.Alerts).ToHashSet());
+        Assert.Equal(alerts, Faults.SelectMany(fault => fault.Alerts).Concat(PipelineAlertTests.Alerts).ToHashSet());
         Assert.All(alerts, alert => Assert.Contains($"| `{alert}` |", manual, StringComparison.Ordinal));
         Assert.Equal(alerts.Count, Regex.Count(File.ReadAllText(Promtool.PathOf("alerts.yml")), "severity: (critical|warning)"));
+        Assert.Equal(alerts.Count, Regex.Count(File.ReadAllText(Promtool.PathOf("alerts.yml")), "description: "));
     }
 
     [Theory]
@@ -94,7 +96,7 @@ public sealed class AlertTests
         scenario.ConfigureBroker(3, "follower.replication.throttled.rate=1");
         scenario.Produce("words", 4, 900_000);
         scenario.Reassign("words", 1, 2, 3);
-        cluster.Commit("group", "words", 2);
+        cluster.Commit("group", "words", 8);
         Consume(cluster, "words");
 
         cluster.Observe(17);
@@ -144,6 +146,16 @@ public sealed class AlertTests
             })
         );
         cluster.Observe(2);
+        return cluster;
+    }
+
+    private static MonitoredCluster StopConsuming()
+    {
+        var cluster = new MonitoredCluster(1, "offsets.topic.num.partitions=1");
+        cluster.Scenario.Create("words", [1]);
+        cluster.Scenario.Produce("words", 5);
+        cluster.Commit("group", "words", 2);
+        cluster.Observe(13);
         return cluster;
     }
 

@@ -201,7 +201,7 @@ internal sealed class StartVerb : Verb
                 proxyProperties.TryAdd("listeners", isPublished ? "http://:8082" : EmbeddedProxyOptions.DefaultListener);
                 proxyProperties.TryAdd("schema.registry.url", registry?.Url ?? "");
                 var (proxy, status) = await EmbeddedProxy.StartAsync(node, config, proxyProperties, clients);
-                others.Add(proxy);
+                others.Add(proxy, () => proxy!.Certificates);
                 proxyPart = $"  ingest   {status}\n";
             }
             if (consoleUrl is not null && NodeConsoleAccess.Of(config) is { } access)
@@ -213,7 +213,7 @@ internal sealed class StartVerb : Verb
                     () => NodeConsole.OptionsOf(context, node, access, options.Required(connectListener)) with { SchemaRegistry = registry?.Client },
                     clients
                 );
-                others.Add(console);
+                others.Add(console, () => console!.Certificates);
                 consolePart = problem is null ? $"Console: {console!.Address}\n" : $"  console  does not run: {problem}\n";
                 if (problem is null && access.Notice is not null)
                     consolePart += $"  console  {access.Notice}\n";
@@ -222,9 +222,11 @@ internal sealed class StartVerb : Verb
             {
                 consolePart = $"  console  does not run: {NodeConsoleAccess.DisabledReason}\n";
             }
+            node.ServeAdditionalMetrics(() => ServiceMetrics.Of(others.ReadCertificates()));
             if (options.Has(connect))
             {
                 var telemetry = WorkerTelemetry.StartOn(node, config, context.Time, loggers);
+                telemetry?.ExportCertificates(others.ReadCertificates);
                 others.Add(telemetry);
                 var listener = isPublished && !options.Has(connectListener) ? "http://:8083" : options.Required(connectListener);
                 var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, telemetry, loggers);
@@ -313,6 +315,17 @@ internal sealed class StartVerb : Verb
     private sealed class EmbeddedServices : IAsyncDisposable
     {
         private readonly Stack<IAsyncDisposable> _all = [];
+        private readonly List<Func<IEnumerable<(string Address, DateTimeOffset Expiry)>>> _certificates = [];
+
+        /// <summary>Call only after the last service with certificates was added.</summary>
+        public IEnumerable<(string Address, DateTimeOffset Expiry)> ReadCertificates() => _certificates.SelectMany(read => read());
+
+        public void Add(IAsyncDisposable? one, Func<IEnumerable<(string Address, DateTimeOffset Expiry)>> certificates)
+        {
+            Add(one);
+            if (one is not null)
+                _certificates.Add(certificates);
+        }
 
         public void Add(IAsyncDisposable? one)
         {

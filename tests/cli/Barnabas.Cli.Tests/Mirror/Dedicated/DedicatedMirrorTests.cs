@@ -69,6 +69,8 @@ public sealed class DedicatedMirrorTests : IAsyncLifetime
         await _b.UntilCountAsync(mirror, "A.checkpoints.internal", 1);
 
         var series = (await Http.GetStringAsync(new Uri($"http://{metrics}/metrics"))).Split('\n');
+        foreach (var name in MonitoringFiles.Metrics.Where(name => name.StartsWith("barnabas_mirror_", StringComparison.Ordinal)))
+            Assert.Contains($"# TYPE {name} gauge", series);
         foreach (var flow in (string[])["A->B", "B->A"])
         {
             Assert.Contains($"barnabas_mirror_flow_started{{flow=\"{flow}\"}} 1", series);

@@ -41,7 +41,7 @@ internal sealed class EmbeddedProxyOptions(ArgumentParser parser)
 internal static class EmbeddedProxy
 {
     /// <returns>The proxy, or null if it does not run, and its status for the start output.</returns>
-    public static async Task<(IAsyncDisposable? Proxy, string Status)> StartAsync(
+    public static async Task<(ProxyServer? Proxy, string Status)> StartAsync(
         BrokerNode node,
         BrokerConfig config,
         Dictionary<string, string> properties,
@@ -70,7 +70,7 @@ internal static class EmbeddedProxy
             return Fail(error.Message);
         }
 
-        (IAsyncDisposable?, string) Fail(string problem)
+        (ProxyServer?, string) Fail(string problem)
         {
             ServerLogMessages.ProxyNotStarted(clients.LoggerFactory.CreateLogger("Barnabas.Server"), problem);
             return (null, $"the REST Proxy does not run: {problem}");

@@ -16,7 +16,9 @@ internal sealed class RestProxyStartVerb : Verb
 
         async Task ServeAsync(Barnabas.Client.ClientEnvironment environment)
         {
+            properties.Remove("barnabas.metrics.listener", out var metricsAddress);
             await using var server = await ProxyServer.StartAsync(properties, environment, environment.Transport);
+            await using var metrics = await ServiceMetrics.StartAsync(metricsAddress, () => server.Certificates, environment);
             await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop);
         }
     }

@@ -69,9 +69,5 @@ internal sealed class RegistryTelemetry(TimeProvider time) : IAsyncDisposable
     private string? FindProblem() => _registry is null ? "The schemas are being loaded" : null;
 
     private IReadOnlyList<MetricSample> Read() =>
-        [
-            .. _registry?.Read().Select(ToSample) ?? [],
-            .. _registry?.Certificates.Select(one => CertificateMetrics.Expiry(one.Address, one.Expiry)) ?? [],
-            .. _process.Read(),
-        ];
+        [.. _registry?.Read().Select(ToSample) ?? [], .. ServiceMetrics.Of(_registry?.Certificates ?? []), .. _process.Read()];
 }

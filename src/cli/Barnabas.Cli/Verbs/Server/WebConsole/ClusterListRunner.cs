@@ -65,7 +65,8 @@ internal static class ClusterListRunner
                 .ToList();
             var environment = ToolEnvironment.Of(context);
             using var outOfMemory = OutOfMemoryReporter.Install(logFile: "", context.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole"));
-            var listener = await settings.CreateTransport(environment).ListenAsync(settings.Host, settings.Port);
+            var (listener, metricsEndpoint) = await settings.ListenAsync(environment);
+            await using var metrics = metricsEndpoint;
             await using var console = await ConsoleServer.StartAsync(settings.Host, listener, clusters, environment);
             var reach = IPAddress.IsLoopback(console.EndPoint.Address) ? "Every user of this machine" : "WARNING: Everyone who can reach the console";
             foreach (var (cluster, _) in clusters.Zip(console.Clusters).Where(pair => !pair.Second.Sessions.RequiresSignIn))

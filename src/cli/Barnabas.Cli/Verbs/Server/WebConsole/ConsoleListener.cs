@@ -21,6 +21,9 @@ internal sealed record ConsoleListener(string Host, int Port, ConsoleAddress Add
 
     public const string ClusterNameHelp = "The cluster's name on every page of the console. Defaults to the address of a broker.";
 
+    /// <summary>The host and port of the metrics listener, or null.</summary>
+    public string? MetricsAddress { get; init; }
+
     /// <summary>The TLS properties, or null for plain HTTP.</summary>
     private IReadOnlyDictionary<string, string>? Tls { get; init; }
 
@@ -61,13 +64,27 @@ internal sealed record ConsoleListener(string Host, int Port, ConsoleAddress Add
                 ClusterName = name?.Trim(),
             };
 
-    public ITransport CreateTransport(ClientEnvironment environment)
+    /// <summary>Creates the listener's transport, and its TLS context if it serves HTTPS.</summary>
+    public (ITransport Transport, TlsContext? Tls) CreateTransport(ClientEnvironment environment)
     {
         if (Tls is null)
-            return new SocketTransport();
+            return (new SocketTransport(), null);
         var logger = environment.LoggerFactory.CreateLogger("Barnabas.WebConsole");
-        return new TlsTransport(new SocketTransport(), ConsoleTls.CreateContext(Tls, environment.Time, logger), logger);
+        var tls = ConsoleTls.CreateContext(Tls, environment.Time, logger);
+        return (new TlsTransport(new SocketTransport(), tls, logger), tls);
     }
+
+    /// <summary>Binds the listener of a console that has its own process, and its metrics listener if it has one.</summary>
+    public async Task<(ITransportListener Listener, IAsyncDisposable? Metrics)> ListenAsync(ClientEnvironment environment)
+    {
+        var (transport, tls) = CreateTransport(environment);
+        var listener = await transport.ListenAsync(Host, Port);
+        var url = UrlOf(listener);
+        return (listener, await ServiceMetrics.StartAsync(MetricsAddress, () => CertificatesOf(url, tls), environment));
+    }
+
+    public static IEnumerable<(string Address, DateTimeOffset Expiry)> CertificatesOf(string url, TlsContext? tls) =>
+        tls?.CertificateExpiry is { } expiry ? [(url, expiry)] : [];
 
     public ConsoleOptions Apply(ConsoleOptions options) => options with { Address = Address, IsHttps = Tls is not null, ClusterName = ClusterName };
 

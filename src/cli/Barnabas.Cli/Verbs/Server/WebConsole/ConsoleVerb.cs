@@ -37,6 +37,7 @@ internal sealed class ConsoleVerb : Verb
         var allowedHosts = parser.Value("--allowed-hosts", ConsoleListener.AllowedHostsHelp, metavar: "HOSTS");
         var proxies = parser.Value("--trusted-proxies", ConsoleListener.TrustedProxiesHelp, metavar: "LIST");
         var tls = parser.Value("--tls-config", "Serve HTTPS with the ssl.keystore.* settings in this properties file.", metavar: "FILE");
+        var metricsAddress = parser.Value("--metrics-listener", "The address that serves Prometheus metrics.", metavar: "HOST:PORT");
         var clusterName = parser.Value("--cluster-name", ConsoleListener.ClusterNameHelp, metavar: "NAME");
         var clusters = parser.Value(
             "--clusters",
@@ -45,7 +46,7 @@ internal sealed class ConsoleVerb : Verb
         );
         var options = parser.Parse(arguments);
         var published = ConsoleListener.ParseAddress(options.ValueOf(basePath) ?? "", options.ValuesOf(allowedHosts), options.ValuesOf(proxies));
-        var settings = new ConsoleListener(options.Required(host), options.IntOf(port), published)
+        var settings = new ConsoleListener(options.Required(host), options.IntOf(port), published) { MetricsAddress = options.ValueOf(metricsAddress) }
             .WithTls(options.ValueOf(tls), context.Time)
             .WithClusterName(options.ValueOf(clusterName));
         if (options.ValueOf(clusters) is { } file)
@@ -65,7 +66,8 @@ internal sealed class ConsoleVerb : Verb
         var pages = ConsolePages.RequireFolder(context);
         var environment = ToolEnvironment.Of(context);
         using var outOfMemory = OutOfMemoryReporter.Install(logFile: "", context.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole"));
-        var listener = await settings.CreateTransport(environment).ListenAsync(settings.Host, settings.Port);
+        var (listener, metricsEndpoint) = await settings.ListenAsync(environment);
+        await using var metrics = metricsEndpoint;
         var consoleOptions = new ConsoleOptions
         {
             Pages = pages,

@@ -7,6 +7,7 @@ using Barnabas.Configuration;
 using Barnabas.Protocol.Threading;
 using Barnabas.Server;
 using Barnabas.Transport;
+using Barnabas.Transport.Tls;
 using Barnabas.WebConsole;
 using Microsoft.Extensions.Logging;
 using ClientEnvironment = Barnabas.Client.ClientEnvironment;
@@ -29,6 +30,11 @@ internal sealed class NodeConsole : IAsyncDisposable
     /// <summary>The console's URL.</summary>
     public string Address { get; }
 
+    /// <summary>The expiry of the console's certificate, if it serves HTTPS.</summary>
+    public IEnumerable<(string Address, DateTimeOffset Expiry)> Certificates => ConsoleListener.CertificatesOf(Address, Tls);
+
+    private TlsContext? Tls { get; init; }
+
     /// <summary>Starts listening. Falls back to another port if the requested one is in use.</summary>
     /// <param name="settings">The listener.</param>
     /// <param name="isInContainer">Whether to bind all interfaces for a published container port, unless the URL's host is a loopback IP address.</param>
@@ -44,7 +50,7 @@ internal sealed class NodeConsole : IAsyncDisposable
         Action visited
     )
     {
-        var transport = settings.CreateTransport(environment);
+        var (transport, tls) = settings.CreateTransport(environment);
         var host = isInContainer && !(IPAddress.TryParse(settings.Host, out var address) && IPAddress.IsLoopback(address)) ? "0.0.0.0" : settings.Host;
         ITransportListener listener;
         try
@@ -55,7 +61,7 @@ internal sealed class NodeConsole : IAsyncDisposable
         {
             listener = await transport.ListenAsync(host, 0);
         }
-        return new NodeConsole(settings, listener, options, environment, visited);
+        return new NodeConsole(settings, listener, options, environment, visited) { Tls = tls };
     }
 
     /// <summary>The options of a node's console.</summary>
