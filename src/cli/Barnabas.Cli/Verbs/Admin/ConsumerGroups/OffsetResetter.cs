@@ -44,13 +44,12 @@ internal sealed class OffsetResetter(VerbContext context, AdminClient admin, Con
 
     private async Task<Dictionary<TopicPartition, long>> PlanAsync(string group)
     {
-        var planner = new OffsetPlanner(context, admin, all.Reset, options, _timeout);
+        var planner = new ResetCommand(context, admin, all.Reset, options, _timeout);
         if (options.Has(all.Reset.FromFile))
             return await planner.FromFileAsync(group);
         var committed = await GroupOffsets.CommittedAsync(context, admin, group, _timeout);
-        var partitions = options.Has(all.AllTopics)
-            ? committed.Keys.ToList()
-            : await TopicPartitions.ResolveAsync(admin, options.ValuesOf(all.Topic), _timeout, context.Stop);
-        return await planner.PlanAsync(partitions, committed);
+        return options.Has(all.AllTopics)
+            ? await planner.PlanTopicsAsync([.. committed.Keys], committed)
+            : await planner.PlanAsync(await TopicPartitions.ResolveAsync(admin, options.ValuesOf(all.Topic), _timeout, context.Stop), committed);
     }
 }

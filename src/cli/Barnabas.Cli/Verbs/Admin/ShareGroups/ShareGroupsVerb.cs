@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
+using Barnabas.Operations.Offsets;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.ShareGroups;
@@ -111,30 +112,17 @@ internal sealed class ShareGroupsVerb : Verb
         if (described.Error is null ? described.Value.State is not ("Empty" or "Dead") : described.Error.ErrorCode != ErrorCode.GroupIdNotFound)
             throw new VerbException(described.Error?.Message ?? $"Share group '{group}' is not empty.");
 
+        var planner = new OffsetPlanner(admin, timeout, context.Stop);
+        var everything = new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null };
         var partitions = options.Has(_all.Topic)
             ? await TopicPartitions.ResolveAsync(admin, options.ValuesOf(_all.Topic), timeout, context.Stop)
-            :
-            [
-                .. (
-                    await admin.ListShareGroupOffsetsAsync(
-                        new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null },
-                        timeout,
-                        context.Stop
-                    )
-                )[group]
-                    .Value
-                    .Keys,
-            ];
+            : await planner.ExpandToTopicsAsync([.. (await admin.ListShareGroupOffsetsAsync(everything, timeout, context.Stop))[group].Value.Keys]);
         await TopicPartitions.RequireAsync(admin, partitions, timeout, context.Stop);
         var spec =
             options.Has(_all.ToEarliest) ? OffsetSpec.Earliest
             : options.Has(_all.ToLatest) ? OffsetSpec.Latest
             : OffsetSpec.ForTimestamp(ResetTimes.ParseDateTime(options.Required(_all.ToDatetime)));
-        var offsets = await GroupOffsets.ListAsync(context, admin, partitions, spec, timeout);
-        // If no record is at or after the timestamp, use the latest offset.
-        var missing = offsets.Where(pair => pair.Value < 0).Select(pair => pair.Key).ToList();
-        foreach (var (partition, end) in await GroupOffsets.ListAsync(context, admin, missing, OffsetSpec.Latest, timeout))
-            offsets[partition] = end;
+        var (offsets, _) = await planner.SeekAsync(partitions, spec);
         if (options.Has(_all.Execute) && offsets.Count > 0)
         {
             foreach (var outcome in (await admin.AlterShareGroupOffsetsAsync(group, offsets, timeout, context.Stop)).Values)

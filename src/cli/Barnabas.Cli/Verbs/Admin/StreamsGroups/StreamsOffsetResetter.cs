@@ -36,12 +36,12 @@ internal sealed class StreamsOffsetResetter(VerbContext context, AdminClient adm
 
     private async Task<Dictionary<TopicPartition, long>> PlanAsync(string groupId, StreamsGroupDescription? group)
     {
-        var planner = new OffsetPlanner(context, admin, all.Reset, options, _timeout);
+        var planner = new ResetCommand(context, admin, all.Reset, options, _timeout);
         if (options.Has(all.Reset.FromFile))
             return await planner.FromFileAsync(groupId);
         var committed = await GroupOffsets.CommittedAsync(context, admin, groupId, _timeout);
         if (options.Has(all.AllInputTopics))
-            return await planner.PlanAsync(group is null ? [] : StreamsGroupOffsets.OfInputTopics(group, committed), committed);
+            return await planner.PlanTopicsAsync(group is null ? [] : StreamsGroupOffsets.OfInputTopics(group, committed), committed);
         var partitions = await TopicPartitions.ResolveAsync(admin, options.ValuesOf(all.InputTopic), _timeout, context.Stop);
         if (partitions.TrueForAll(committed.ContainsKey))
             return await planner.PlanAsync(partitions, committed);
