@@ -19,6 +19,15 @@ internal sealed class Api(HttpClient http)
     public Task<(T? Data, string? Failure)> QueryAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
         where T : class => SendAsync(SlashEscaping.CreateRequest("GET", path), type, stop);
 
+    /// <returns>The response or an error message, and whether the console reports that the resource does not exist.</returns>
+    public async Task<(T? Data, string? Failure, bool IsMissing)> FindAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
+        where T : class
+    {
+        var isMissing = false;
+        var (data, failure) = await SendAsync(SlashEscaping.CreateRequest("GET", path), type, stop, () => isMissing = true);
+        return (data, failure, isMissing);
+    }
+
     /// <summary>Sends a request with a JSON body.</summary>
     /// <returns>The response, or an error message.</returns>
     public Task<(TResponse? Data, string? Failure)> SendAsync<TBody, TResponse>(
@@ -85,7 +94,12 @@ internal sealed class Api(HttpClient http)
             yield return one.Data;
     }
 
-    private async Task<(T? Data, string? Failure)> SendAsync<T>(HttpRequestMessage request, JsonTypeInfo<T> type, CancellationToken stop)
+    private async Task<(T? Data, string? Failure)> SendAsync<T>(
+        HttpRequestMessage request,
+        JsonTypeInfo<T> type,
+        CancellationToken stop,
+        Action? missing = null
+    )
         where T : class
     {
         using (request)
@@ -93,6 +107,9 @@ internal sealed class Api(HttpClient http)
             try
             {
                 using var response = await http.SendAsync(request, stop);
+                // A proxy's own error page is not JSON.
+                if (response is { StatusCode: System.Net.HttpStatusCode.NotFound, Content.Headers.ContentType.MediaType: "application/json" })
+                    missing?.Invoke();
                 return await Reader.ReadAsync(response, type, stop);
             }
             catch (HttpRequestException)

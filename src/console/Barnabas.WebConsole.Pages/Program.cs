@@ -12,6 +12,7 @@ builder.Services.AddScoped(_ => new Api(
     new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress + "api/"), Timeout = Timeout.InfiniteTimeSpan }
 ));
 builder.Services.AddScoped<SessionState>();
+builder.Services.AddScoped<Downloader>();
 builder.Services.AddSingleton(TimeProvider.System);
 builder.Services.AddMudServices(services =>
 {

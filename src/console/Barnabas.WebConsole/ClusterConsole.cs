@@ -30,7 +30,7 @@ internal sealed class ClusterConsole : IAsyncDisposable
         ClientEnvironment environment
     )
     {
-        Path = options.Address.ClusterPath;
+        (Name, Path) = (options.DisplayName, options.Address.ClusterPath);
         Sessions = new SessionStore(options.Properties, options.Account, environment);
         var logger = environment.LoggerFactory.CreateLogger("Barnabas.WebConsole");
         _worker = options.Connect is null ? null : new ConnectWorker(options.Connect, options.ConnectTls, environment.Time, logger);
@@ -39,6 +39,8 @@ internal sealed class ClusterConsole : IAsyncDisposable
         var guard = createGuard(Sessions.RequiresSignIn);
         Handler = new ConsoleHandler(Routes, pages, Sessions, signIn.TokenOf, options.IsReadOnly, guard, options.Address, environment.Time);
     }
+
+    public string Name { get; }
 
     /// <inheritdoc cref="ConsoleAddress.ClusterPath"/>
     public string Path { get; }

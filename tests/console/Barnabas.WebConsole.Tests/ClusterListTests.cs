@@ -84,6 +84,12 @@ public sealed class ClusterListTests
         Assert.Equal(HttpStatusCode.OK, await CreateTopicAsync(plant));
         Assert.Equal(HttpStatusCode.NotFound, await CreateTopicAsync("api/"));
 
+        foreach (var bookmark in (string[])["topics/orders?from=oldest", "clusters/renamed/topics/orders?from=oldest"])
+        {
+            var offer = await (await http.GetAsync(bookmark)).Content.ReadAsStringAsync();
+            Assert.Contains("<a href=\"/ui/clusters/plant/topics/orders?from=oldest\">plant</a>", offer, StringComparison.Ordinal);
+        }
+
         // The token of one cluster is not valid for another.
         var cookie = Assert.Single(cookies.GetAllCookies());
         cookies.Add(

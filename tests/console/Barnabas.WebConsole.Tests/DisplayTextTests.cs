@@ -19,7 +19,7 @@ public sealed class DisplayTextTests
 
     [Theory]
     [InlineData("delete", "604800000", "-1", "7 d")]
-    [InlineData("delete", "5400000", "1000000000", "1 h 30 min or 1.0 GB per partition")]
+    [InlineData("delete", "5400000", "1073741824", "1 h 30 min or 1 GiB per partition")]
     [InlineData("delete", "0", "-1", "0 ms")]
     [InlineData("delete", "-1", "-1", "Unlimited")]
     [InlineData("", "1000", "-1", "Unlimited")]

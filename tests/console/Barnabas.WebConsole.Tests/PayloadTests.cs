@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
+using System.Text.Json;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Records;
 
@@ -43,13 +44,24 @@ public sealed class PayloadTests
         Assert.Equal($"0,0,'1768435200000000,,{cell},", (await ExportAsync(Create(value, 1768435200000000), isCsv: true)).Split("\r\n")[1]);
 
     [Fact]
-    public async Task JSON_with_a_lone_surrogate_is_formatted_and_exported()
+    public async Task JSON_with_a_lone_surrogate_is_formatted_and_exported_exactly()
     {
         const string json = """{ "\ud83d": [], "payload": ["\uD83D\uDE00 \\u0041\u0022\u202e", 1.0] }""";
         const string text = """😀 \\u0041\u0022\u202e""";
         Assert.Equal($"{{\n  \"\\ud83d\": [],\n  \"payload\": [\n    \"{text}\",\n    1.0\n  ]\n}}", JsonText.Format(json, isIndented: true));
-        Assert.Contains($$"""{"\ud83d":[],"payload":["{{text}}",1.0]}""", await ExportAsync(Create(json), isCsv: false), StringComparison.Ordinal);
+        using var line = JsonDocument.Parse(await ExportAsync(Create(json), isCsv: false));
+        Assert.Equal(json, line.RootElement.GetProperty("value").GetString());
         Assert.Null(Create(json).Value.ToContent(100).Preview);
+    }
+
+    [Theory]
+    [InlineData("""{"base64":"AP8=", "path":"C:\\tmp \u0041"}""")]
+    [InlineData("")]
+    [InlineData(" 서울\r\n\u2028")]
+    public async Task JSON_Lines_has_the_exact_text(string text)
+    {
+        using var line = JsonDocument.Parse(await ExportAsync(Create(text), isCsv: false));
+        Assert.Equal(text, line.RootElement.GetProperty("value").GetString());
     }
 
     [Theory]
@@ -77,7 +89,7 @@ public sealed class PayloadTests
     [InlineData(true, "0x1807")]
     public async Task An_export_keeps_the_bytes_of_a_value_with_unknown_fields(bool isCsv, string expected)
     {
-        var value = new Payload([0x18, 0x07], ContentKind.Json, "{}") { HasUnknownFields = true };
+        var value = new Payload([0x18, 0x07], ContentKind.Json, "{}") { Format = "Protobuf #1", HasUnknownFields = true };
         Assert.Contains(expected, await ExportAsync(Create("{}") with { Value = value }, isCsv), StringComparison.Ordinal);
     }
 

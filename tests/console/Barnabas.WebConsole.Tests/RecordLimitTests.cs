@@ -39,13 +39,12 @@ public sealed class RecordLimitTests
     }
 
     [Fact]
-    public void A_record_that_cannot_be_searched_is_counted_and_fails_an_export()
+    public void A_record_that_cannot_be_searched_is_counted()
     {
         var (query, partition) = (new RecordQuery { Topic = "t", Filter = new("", "", "$..leaf") }, new TopicPartition("t", 0));
         var search = new Search(query, new(new() { [partition] = (0, 1) }, [], 0));
         search.Take(CreateNested(1_000));
         Assert.Equal(1, search.TakeProgress(isLast: true).Undecoded);
-        Assert.Throws<FormatException>(() => query.Filter.MatchesOrThrow(CreateNested(1_000)));
         Assert.Null(new JsonPathFilter("$.id").Matches($$"""{"all":[{{string.Join(',', new int[1_000_000])}}],"id":7}"""));
     }
 

@@ -47,7 +47,7 @@ public sealed class RecordRouteTests
         var query = new RecordQuery { Topic = "orders" };
         var search = new RecordSearch(clients.Admin, ConsumerOptions.Parse(properties), environment with { Time = clock });
 
-        await foreach (var record in clients.Search.ReadAsync(query, await clients.Search.RequireRangesAsync(query, default), default))
+        await foreach (var record in clients.Search.ReadAsync(query, (await clients.Search.RequireRangesAsync(query, default)).Ranges, false, default))
         {
             var rejected = search.CollectAsync(query, null, default);
             await Wait.UntilAsync(() =>
@@ -112,7 +112,7 @@ public sealed class RecordRouteTests
         var found = await console.AskAsync("topics/pay/records?isolation=read_committed", ConsoleJson.Default.FoundRecords);
         Assert.Equal(("committed", 1), (Assert.Single(found.Records).Value.Text, found.Unstable));
         Assert.Equal(3, (await console.AskAsync("topics/pay/records?isolation=read_uncommitted", ConsoleJson.Default.FoundRecords)).Records.Count);
-        var state = await console.AskAsync("topics/__transaction_state/records?key=payments", ConsoleJson.Default.FoundRecords);
+        var state = await console.AskAsync("topics/__transaction_state/records?keyText=payments", ConsoleJson.Default.FoundRecords);
         Assert.Equal((ContentKind.Json, "TransactionLogValue"), (state.Records[0].Value.Kind, state.Records[0].Value.Format));
     }
 

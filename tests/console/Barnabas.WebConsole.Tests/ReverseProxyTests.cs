@@ -62,13 +62,14 @@ public sealed class ReverseProxyTests
     [Theory]
     [InlineData(false, false, "Partition 0 is offline.")]
     [InlineData(true, false, "Partition 0 is offline.")]
-    [InlineData(false, true, "The console stopped or the session ended.")]
+    [InlineData(false, true, "The download was canceled, the console stopped or the session ended.")]
     public async Task An_interrupted_export_ends_with_an_error_line_and_fails(bool isCsv, bool isCanceled, string reason)
     {
         Exception error = isCanceled ? new OperationCanceledException() : new KafkaException(ErrorCode.LeaderNotAvailable, reason);
-        var records = AsyncEnumerable.Range(0, 2).Select(index => index == 0 ? PayloadTests.Create("tea") : throw error);
+        var records = AsyncEnumerable.Range(0, 2).Select(index => index == 0 ? PayloadTests.Create("tea").Source : throw error);
         using var file = new MemoryStream();
-        await Assert.ThrowsAsync<IOException>(() => RecordFile.WriteAsync(records, isCsv, PipeWriter.Create(file), CancellationToken.None));
+        var export = new RecordExport(new("", "", ""), new(new() { Topic = "t" }, null, TimeProvider.System), isCsv, isKorean: false);
+        await Assert.ThrowsAsync<IOException>(() => export.WriteAsync(records, PipeWriter.Create(file), CancellationToken.None));
         var lines = Encoding.UTF8.GetString(file.ToArray()).TrimEnd().Split('\n');
         Assert.Contains("tea", lines[^2], StringComparison.Ordinal);
         Assert.Equal($"ERROR: The export is incomplete. {reason}", lines[^1]);

@@ -80,7 +80,7 @@ public sealed class SearchTests
         if (isNewestFirst)
             seen.Reverse();
         Assert.Equal(
-            topic.SelectMany(log => log).Where(record => query.Filter.MatchesOrThrow(Decode(record))).Select(record => (record.Partition, record.Offset)),
+            topic.SelectMany(log => log).Where(record => query.Filter.Matches(Decode(record)) == true).Select(record => (record.Partition, record.Offset)),
             seen.OrderBy(row => row.Partition).Select(row => (row.Partition, row.Offset))
         );
 
@@ -181,7 +181,11 @@ public sealed class SearchTests
             foreach (var (partition, (from, to)) in step)
             {
                 for (var offset = from; offset < to; offset++, read++)
-                    search.Take(Decode(topic[partition.Partition][(int)offset]));
+                {
+                    var record = topic[partition.Partition][(int)offset];
+                    search.Observe(record.Partition, record.Timestamp, record.Timestamp);
+                    search.Take(Decode(record));
+                }
                 search.Complete(partition);
             }
         }

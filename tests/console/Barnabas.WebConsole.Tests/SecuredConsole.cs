@@ -116,6 +116,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
                     "{subject}" => "orders-value",
                     "{version}" => "1",
                     "{topic}" => "orders",
+                    "{download}" => "1",
                     "{index}" => OffsetIndex,
                     "{group}" => "billing",
                     "{user}" => "bob",

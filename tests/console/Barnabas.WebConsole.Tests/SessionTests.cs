@@ -8,6 +8,16 @@ namespace Barnabas.WebConsole.Tests;
 
 public sealed class SessionTests
 {
+    [Fact]
+    public async Task A_user_cannot_delete_the_login_of_their_own_session()
+    {
+        await using var console = await StartWithBobAsync();
+        await console.AllowAsync("bob", AclOperation.All, ResourceType.Cluster, "kafka-cluster");
+        var (status, text) = await console.SendAsync(await console.SignInAsync("bob"), "DELETE", "/api/access/users/bob");
+        Assert.Equal(400, status);
+        Assert.Contains("only administrator", text, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("DELETE", "/api/access/users/bob")]
     [InlineData("POST", "/api/access/users")]

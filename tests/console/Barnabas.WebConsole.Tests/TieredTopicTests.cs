@@ -70,7 +70,7 @@ public sealed class TieredTopicTests
         var partial = TierSample.Total([new(new(UploadState.Active, RemoteBytes: 5000, LagBytes: 20), 0, null), null]);
         var ofKafka = TierSample.Total([new(null, 0, 3), new(null, 0, 4)]);
 
-        Assert.Equal(("≥ 5.0 KB", "≥ 20 B"), (Wording.RemoteSize(partial), Wording.UploadLag(partial, isKorean: false)));
+        Assert.Equal(("≥ 4.9 KiB", "≥ 20 B"), (Wording.RemoteSize(partial), Wording.UploadLag(partial, isKorean: false)));
         Assert.Equal(("?", "7 records only local"), (Wording.RemoteSize(ofKafka), Wording.UploadLag(ofKafka, isKorean: false)));
     }
 

@@ -1,9 +1,52 @@
+using Barnabas.Client.Admin;
 using Barnabas.WebConsole.Contracts;
+using Barnabas.WebConsole.Topics;
 
 namespace Barnabas.WebConsole.Tests;
 
 public sealed class TopicSettingTextTests
 {
+    [Theory]
+    [InlineData("retention.ms", "3 d", "259200000")]
+    [InlineData("retention.ms", " 1h 30 min", "5400000")]
+    [InlineData("retention.ms", "1일 1밀리초", "86400001")]
+    [InlineData("retention.ms", "86,400,000", "86400000")]
+    [InlineData("retention.ms", "무제한", "-1")]
+    [InlineData("delete.retention.ms", "unlimited", "9223372036854775807")]
+    [InlineData("retention.bytes", "1.5 GiB", "1610612736")]
+    [InlineData("min.cleanable.dirty.ratio", "50%", "0.5")]
+    [InlineData("leader.replication.throttled.replicas", "0:1,1:2", "0:1,1:2")]
+    [InlineData("retention.ms", "1,5 d", null)]
+    [InlineData("retention.ms", "3 m", null)]
+    [InlineData("retention.ms", "", null)]
+    [InlineData("retention.bytes", "9 EiB", null)]
+    public void The_parser_accepts_the_displayed_units_and_nothing_ambiguous(string name, string text, string? expected) =>
+        Assert.Equal(expected, TopicSettingParser.TryParse(name, text));
+
+    [Theory]
+    [InlineData("delete", "retention.ms", "30", true)]
+    [InlineData("delete", "retention.ms", "-1", false)]
+    [InlineData("delete", "retention.ms", null, true)]
+    [InlineData("delete", "retention.bytes", "1000", true)]
+    [InlineData("delete", "cleanup.policy", "compact,delete", true)]
+    [InlineData("compact", "cleanup.policy", "delete", true)]
+    [InlineData("compact", "retention.ms", "30", false)]
+    [InlineData("delete", "segment.ms", "30", false)]
+    public void RetentionChange_finds_the_changes_that_delete_records(string policy, string name, string? value, bool deletes)
+    {
+        ConfigEntry[] configs =
+        [
+            new() { Name = "cleanup.policy", Value = policy },
+            new()
+            {
+                Name = "retention.ms",
+                Value = "7200000",
+                Synonyms = [new("log.retention.hours", "1", ConfigEntrySource.StaticBrokerConfig)],
+            },
+        ];
+        Assert.Equal(deletes, RetentionChange.Of(configs, name, value).DeletesRecords);
+    }
+
     [Theory]
     [InlineData("retention.ms", "604800000", "7 d")]
     [InlineData("retention.bytes", "-1", "unlimited")]

@@ -29,7 +29,7 @@ public sealed class WriteSafetyTests : IAsyncLifetime
     [InlineData(ResetTo.Latest, 3)]
     public async Task Reset_applies_the_preview_despite_new_records_and_repeated_requests(ResetTo to, long expected)
     {
-        var reset = Shift with { To = to };
+        var reset = Shift with { To = to, Partition = 0 };
         var confirmed = reset with { IsPreview = false, Confirmed = [await ResetAsync(reset)] };
         await ProduceAsync(0);
         await ResetAsync(confirmed);
@@ -50,7 +50,7 @@ public sealed class WriteSafetyTests : IAsyncLifetime
     {
         AssertRejected("no partition 9", await SendAsync(Shift with { Topic = "orders", Partition = 9 }));
         AssertRejected("no matching committed offsets", await SendAsync(Shift with { Partition = 1 }));
-        AssertRejected("Cannot shift partition 1", await SendAsync(Shift with { Topic = "orders" }));
+        AssertRejected("Cannot shift offset for partition orders-1", await SendAsync(Shift with { Topic = "orders" }));
         AssertRejected("negative", await SendAsync(Shift with { To = ResetTo.Ago, Number = -60_000 }));
         AssertRejected("since the preview", await SendAsync(Shift with { IsPreview = false, Confirmed = [new("orders", 1, 0, 0)] }));
     }

@@ -2,8 +2,12 @@ using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Operations.Probing;
+
+/// <summary>Receives a record, whose bytes are valid during the call.</summary>
+internal delegate void RecordViewVisitor(TopicPartition partition, in RecordView record);
 
 /// <summary>Reads offset ranges of several partitions, and detects when they stop making progress. Not thread-safe.</summary>
 public sealed class RangeReader(ConsumerOptions options, ClientEnvironment environment) : IAsyncDisposable
@@ -70,6 +74,26 @@ public sealed class RangeReader(ConsumerOptions options, ClientEnvironment envir
         await AdvanceAsync(waited, stop);
     }
 
+    /// <summary>Visits as many records of one partition's range as <see cref="PollAsync"/> would return, without copying them.</summary>
+    internal async Task PollInPlaceAsync(RecordViewVisitor visit, CancellationToken stop)
+    {
+        var began = environment.Time.GetTimestamp();
+        TopicPartition? read = null;
+        TimeSpan waited;
+        using (var records = await _consumer.PollInPlaceAsync(PollTime, stop))
+        {
+            waited = environment.Time.GetElapsedTime(began);
+            if (records is not null && _remaining.TryGetValue(records.TopicPartition, out var range))
+            {
+                var partition = records.TopicPartition;
+                while (records.MoveNext() && records.Current.Offset < range.To)
+                    visit(partition, in records.Current);
+                read = partition;
+            }
+        }
+        await AdvanceAsync(waited, stop, read);
+    }
+
     /// <summary>Fails if <see cref="IsStalled"/>.</summary>
     public void ThrowIfStalled()
     {
@@ -87,10 +111,10 @@ public sealed class RangeReader(ConsumerOptions options, ClientEnvironment envir
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    private async Task AdvanceAsync(TimeSpan waited, CancellationToken stop)
+    private async Task AdvanceAsync(TimeSpan waited, CancellationToken stop, TopicPartition? only = null)
     {
         _idle += waited;
-        foreach (var (partition, (from, to)) in _remaining.ToList())
+        foreach (var (partition, (from, to)) in only is { } one ? [new(one, _remaining[one])] : _remaining.ToList())
         {
             // Use the consumer position, because the last offsets may not be returned as records.
             var position = await _consumer.PositionAsync(partition, options.RequestTimeout, stop);

@@ -18,6 +18,13 @@ globalThis.barnabas = {
     field.dispatchEvent(new Event('input', { bubbles: true }));
   },
   keep: query => history.replaceState(history.state, '', location.pathname + query),
+  tab: () => new URLSearchParams(location.search).get('tab'),
+  keepTab: name => {
+    const query = new URLSearchParams(location.search);
+    if (name) query.set('tab', name);
+    else query.delete('tab');
+    barnabas.keep(query.size ? `?${query}` : '');
+  },
   isDark: () => localStorage.getItem('theme') === 'dark' || (!localStorage.getItem('theme') && matchMedia('(prefers-color-scheme: dark)').matches),
   setDark: isDark => {
     localStorage.setItem('theme', isDark ? 'dark' : 'light');

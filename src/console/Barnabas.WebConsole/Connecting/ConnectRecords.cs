@@ -12,24 +12,29 @@ namespace Barnabas.WebConsole.Connecting;
 /// </summary>
 internal static class ConnectRecords
 {
+    public static bool MayMask(ReadOnlySpan<byte> key) => IsConfig(key) || IsStatus(key) || IsSessionKey(key);
+
     public static ConsumeResult<byte[]?, byte[]?> Mask(ConsumeResult<byte[]?, byte[]?> record)
     {
         var key = record.Key.AsSpan();
-        var isConfig = key.StartsWith("connector-"u8) || key.StartsWith("task-"u8);
-        var isStatus = key.StartsWith("status-connector-"u8) || key.StartsWith("status-task-"u8);
-        var isSessionKey = key.SequenceEqual("session-key"u8);
-        if (!(isConfig || isStatus || isSessionKey) || Parse(record.Value) is not { } value)
+        if (!MayMask(key) || Parse(record.Value) is not { } value)
             return record;
-        if (isConfig && value["properties"] is JsonObject config && (config.ContainsKey("connector.class") || config.ContainsKey("task.class")))
+        if (IsConfig(key) && value["properties"] is JsonObject config && (config.ContainsKey("connector.class") || config.ContainsKey("task.class")))
             ConnectJson.MaskConfig(config, ConnectorSecrets.None);
-        else if (isStatus && value.ContainsKey("worker_id") && value["trace"] is not null)
+        else if (IsStatus(key) && value.ContainsKey("worker_id") && value["trace"] is not null)
             value["trace"] = SecretText.Mask;
-        else if (isSessionKey && value.ContainsKey("algorithm") && value.ContainsKey("key"))
+        else if (IsSessionKey(key) && value.ContainsKey("algorithm") && value.ContainsKey("key"))
             value["key"] = SecretText.Mask;
         else
             return record;
         return new(record.TopicPartition, record.Offset, record.Key, Encoding.UTF8.GetBytes(value.ToJsonString()), record.Timestamp, record.Headers);
     }
+
+    private static bool IsConfig(ReadOnlySpan<byte> key) => key.StartsWith("connector-"u8) || key.StartsWith("task-"u8);
+
+    private static bool IsStatus(ReadOnlySpan<byte> key) => key.StartsWith("status-connector-"u8) || key.StartsWith("status-task-"u8);
+
+    private static bool IsSessionKey(ReadOnlySpan<byte> key) => key.SequenceEqual("session-key"u8);
 
     private static JsonObject? Parse(byte[]? value)
     {

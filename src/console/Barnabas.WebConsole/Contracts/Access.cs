@@ -14,7 +14,13 @@ public sealed record Access(
     string? AclsFailure,
     IReadOnlyList<QuotaRow> Quotas,
     string? QuotasFailure
-);
+)
+{
+    internal const string OwnLogin = "you are using this login, and it may be the only administrator. Sign in as another administrator to delete it.";
+
+    /// <summary>The Kafka user of this session, or null if it has no password login.</summary>
+    public string? LoginName { get; init; }
+}
 
 /// <summary>A user.</summary>
 /// <param name="Name">The name.</param>

@@ -21,6 +21,8 @@ namespace Barnabas.WebConsole.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<ConfigRow>), TypeInfoPropertyName = "Configs")]
 [JsonSerializable(typeof(NewTopicForm))]
 [JsonSerializable(typeof(TopicChange))]
+[JsonSerializable(typeof(RecordLoss))]
+[JsonSerializable(typeof(DownloadState))]
 [JsonSerializable(typeof(FoundRecords))]
 [JsonSerializable(typeof(RecordWay))]
 [JsonSerializable(typeof(NewRecordForm))]

@@ -18,4 +18,36 @@ public sealed record DiagnosisReport(
 /// <param name="Code">Its identifier, as in <c>barnabas explain --json</c>.</param>
 /// <param name="Problem">The cause with its evidence.</param>
 /// <param name="Remedy">The advice.</param>
-public sealed record DiagnosisRow(string Code, string Problem, string Remedy);
+public sealed record DiagnosisRow(string Code, string Problem, string Remedy)
+{
+    /// <summary>The steps that the advice refers to.</summary>
+    public IReadOnlyList<string> Steps { get; init; } = [];
+
+    /// <summary>The button that carries out the advice.</summary>
+    public RemedyAction Action { get; init; }
+
+    /// <summary>The group of <see cref="RemedyAction.ResetGroup"/>.</summary>
+    public string? Group { get; init; }
+}
+
+/// <summary>The buttons of a diagnosis.</summary>
+public enum RemedyAction
+{
+    /// <summary>The advice has no button.</summary>
+    None,
+
+    /// <summary>Restart the connector's failed instance and tasks.</summary>
+    RestartFailed,
+
+    /// <summary>Resume the connector.</summary>
+    Resume,
+
+    /// <summary>Clear the connector's count of lost records.</summary>
+    ClearLost,
+
+    /// <summary>Preview a reset of a group's offsets.</summary>
+    ResetGroup,
+
+    /// <summary>Open the list of ACLs.</summary>
+    OpenAcls,
+}

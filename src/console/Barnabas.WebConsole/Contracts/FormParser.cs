@@ -54,7 +54,7 @@ internal sealed class FormParser(bool isKorean)
         {
             if (pair is not [var name, var value])
                 throw Invalid(pair[0], "use the form name=value.");
-            if (!configs.TryAdd(name, value))
+            if (!configs.TryAdd(name, TopicSettingParser.Parse(name, value, isKorean)))
                 throw Invalid(name, "the name is repeated.");
         }
         return configs;

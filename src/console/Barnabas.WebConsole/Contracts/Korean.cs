@@ -352,10 +352,7 @@ internal static class Korean
             ["source"] = "소스",
             ["standby"] = "대기",
             ["stopped"] = "중지됨",
-            ["the connector will be deleted. Its topics are kept."] = "커넥터를 삭제합니다. 토픽은 그대로 남습니다.",
             ["the connector will restart from the beginning. It must be stopped first."] = "처음부터 다시 시작합니다. 먼저 중지해야 합니다.",
-            ["the broker default will apply. A different retention or cleanup policy can permanently delete records."] =
-                "브로커 기본값이 적용됩니다. 보존 설정이나 정리 정책이 바뀌면 레코드가 영구 삭제될 수 있습니다.",
             ["the group and its committed offsets will be deleted."] = "그룹과 커밋된 오프셋이 함께 삭제됩니다.",
             ["the marker on each bar shows the threshold"] = "막대의 표시는 임계값입니다",
             ["the producer chose this partition, but the key hashes (murmur2) to partition"] = "프로듀서가 해시와 다른 파티션을 선택함, 해시 기준:",
@@ -371,7 +368,6 @@ internal static class Korean
             ["{0} h"] = "{0}시간",
             ["{0} machines, {1} critical"] = "설비 {0}대 중 {1}대 위험",
             ["{0} min"] = "{0}분",
-            ["{0} partitions"] = "파티션 {0}개",
             ["{0} s"] = "{0}초",
             ["{0} shown · {1} / {2} scanned"] = "{0}건 표시 · {2}건 중 {1}건 검색",
             ["{0} skipped"] = "{0}건 건너뜀",

@@ -39,6 +39,54 @@ internal static class KoreanRecords
             ["not decoded"] = "디코딩 실패",
             ["truncated"] = "일부만 표시",
             ["{0} waiting for open transactions"] = "{0}건 트랜잭션 완료 대기 중",
+            // Searches, downloads, remedies and confirmations.
+            ["Check again"] = "다시 확인",
+            ["Clear lost records"] = "유실 집계 지우기",
+            ["Clearing the count does not recover the records."] = "집계를 지워도 레코드는 복구되지 않습니다.",
+            ["Current partitions: {0}"] = "현재 파티션 수: {0}",
+            ["End time"] = "종료 시각",
+            ["Internal error."] = "내부 오류입니다.",
+            ["Key (exact)"] = "키(일치)",
+            ["Open ACLs"] = "ACL 열기",
+            ["Part of key"] = "키(포함)",
+            ["Preview a reset"] = "재설정 미리 보기",
+            ["Records that may match, but could not be searched: {0}. The first is at offset {1} of partition {2}: {3}"] =
+                "조건에 맞을 수 있지만 검색하지 못한 레코드가 {0}건 있습니다. 첫 레코드는 파티션 {2}의 오프셋 {1}입니다: {3}",
+            ["Restart failed tasks"] = "실패한 태스크 다시 시작",
+            ["Resume connector"] = "커넥터 재개",
+            ["Save and delete records"] = "저장하고 레코드 삭제",
+            ["Select a cluster"] = "클러스터 선택",
+            ["Sign-out failed, so you are still signed in."] = "로그아웃에 실패해 아직 로그인되어 있습니다.",
+            ["Start time"] = "시작 시각",
+            ["The JSON is too deep or too large."] = "JSON이 너무 깊거나 큽니다.",
+            ["The download failed. Try again."] = "다운로드에 실패했습니다. 다시 시도하세요.",
+            ["The download may be incomplete."] = "다운로드가 완전하지 않을 수 있습니다.",
+            ["The download was canceled, the console stopped or the session ended."] = "다운로드가 취소되었거나, 콘솔이 중지되었거나, 세션이 끝났습니다.",
+            ["The end time must be later than the start time."] = "종료 시각은 시작 시각보다 늦어야 합니다.",
+            ["The export is incomplete."] = "내보내기가 완전하지 않습니다.",
+            ["The requested resource was not found in this cluster."] = "이 클러스터에서 요청한 리소스를 찾을 수 없습니다.",
+            ["The topic was deleted and re-created. The list shows the records of the new topic."] =
+                "토픽이 삭제된 뒤 다시 만들어졌습니다. 새 토픽의 레코드를 표시합니다.",
+            ["This ACL makes you an administrator. Without it, only a super user or another administrator can restore your access."] =
+                "현재 사용자의 관리자 권한을 부여하는 ACL입니다. 삭제하면 슈퍼 유저나 다른 관리자만 권한을 복구할 수 있습니다.",
+            ["This address does not name one of the console's clusters. Open it in:"] =
+                "이 주소에는 콘솔의 클러스터가 지정되어 있지 않습니다. 열 클러스터를 선택하세요.",
+            ["This can permanently delete {0} of its records."] = "레코드 {0}건이 영구히 삭제될 수 있습니다.",
+            ["This may permanently delete records, which could not be counted:"] = "레코드가 영구히 삭제될 수 있지만 건수를 확인하지 못했습니다:",
+            ["This topic does not exist. It may have been deleted, or your ACLs may hide it."] =
+                "토픽이 없습니다. 삭제되었거나 ACL 때문에 보이지 않을 수 있습니다.",
+            ["To start over, first stop it and reset its offsets, or give the new connector another name."] =
+                "처음부터 다시 하려면 먼저 중지하고 오프셋을 재설정하거나, 새 커넥터에 다른 이름을 쓰세요.",
+            ["no limit"] = "제한 없음",
+            ["Until"] = "종료 위치",
+            ["enter a ratio such as 0.5 or 50%."] = "0.5나 50% 같은 비율을 입력하세요.",
+            ["enter bytes, or a size such as 512 MiB or 1 GiB."] = "바이트 수나 512 MiB, 1 GiB 같은 크기를 입력하세요.",
+            ["enter milliseconds, or a duration such as 3 d or 1 h 30 min."] = "밀리초 값이나 3일, 1시간 30분 같은 기간을 입력하세요.",
+            ["the connector will be deleted. Its topics and offsets are kept, so a new connector with this name continues where this one stopped."] =
+                "커넥터를 삭제합니다. 토픽과 오프셋은 남으므로, 같은 이름의 새 커넥터는 이 커넥터가 멈춘 곳부터 이어서 처리합니다.",
+            ["you are using this login, and it may be the only administrator. Sign in as another administrator to delete it."] =
+                "지금 사용 중인 계정이며 유일한 관리자일 수 있습니다. 삭제하려면 다른 관리자로 로그인하세요.",
+            ["{0} will have the broker's default."] = "{0}에 브로커 기본값이 적용됩니다.",
             // The schema pages.
             ["A reference must have the form name=subject:version."] = "참조는 이름=서브젝트:버전 형식이어야 합니다.",
             ["Check compatibility"] = "호환성 검사",

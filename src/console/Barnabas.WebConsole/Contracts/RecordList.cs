@@ -22,6 +22,13 @@ internal sealed class RecordList(bool isNewestFirst)
     /// <summary>The token of the next page, or null if there is none.</summary>
     public string? Next { get; private set; }
 
+    /// <summary>Discards all rows, because their topic was deleted.</summary>
+    public void Clear()
+    {
+        _rows.Clear();
+        (_page, Next, Hidden) = ([], null, 0);
+    }
+
     /// <summary>Discards the results of an interrupted search, which the next one returns again.</summary>
     public void BeginPage() => _page = [];
 
@@ -47,7 +54,7 @@ internal sealed class RecordList(bool isNewestFirst)
             _rows.Clear();
             Next = found.Next;
         }
-        // Offsets repeat after a topic is re-created.
+        // Offsets repeat after a log is truncated.
         _rows.RemoveAll(row => found.Records.Any(arrived => arrived.Partition == row.Partition && arrived.Offset <= row.Offset));
         _rows.InsertRange(0, found.Records);
         if (_rows.Count <= PageSize)

@@ -10,6 +10,9 @@ public sealed record FoundRecords(IReadOnlyList<RecordRow> Records, long Looked,
     /// <summary>The token of the end of the search range, from which a live tail continues. Only the last result has one.</summary>
     public string? Ends { get; init; }
 
+    /// <summary>The ID of the topic that was searched. If it changes, the topic was re-created and earlier results are void.</summary>
+    public string? TopicId { get; init; }
+
     /// <summary>The partitions that could not be read.</summary>
     public IReadOnlyList<int> Unavailable { get; init; } = [];
 
@@ -23,7 +26,13 @@ public sealed record FoundRecords(IReadOnlyList<RecordRow> Records, long Looked,
 /// <summary>The tokens of a search request. With many partitions they are too long for a URL.</summary>
 /// <param name="On">The <see cref="FoundRecords.Next"/> of the search to continue.</param>
 /// <param name="After">The <see cref="FoundRecords.Ends"/> of an earlier search. Only later records are searched.</param>
-public sealed record SearchBounds(string? On, string? After);
+/// <param name="TopicId">The <see cref="FoundRecords.TopicId"/> of the tokens. If the topic has another one, they are ignored.</param>
+public sealed record SearchBounds(string? On, string? After, string? TopicId = null);
+
+/// <summary>The state of a download, which a page cannot learn from the browser.</summary>
+/// <param name="IsDone">Whether it has ended.</param>
+/// <param name="Problem">The reason why it failed or lacks records, or null.</param>
+public sealed record DownloadState(bool IsDone, string? Problem);
 
 /// <summary>A record.</summary>
 /// <param name="Partition">Its partition.</param>

@@ -5,7 +5,7 @@ namespace Barnabas.WebConsole.Contracts;
 /// <summary>Summarizes a topic's <c>cleanup.policy</c>, <c>retention.ms</c> and <c>retention.bytes</c>.</summary>
 internal static class RetentionText
 {
-    private static readonly (long Milliseconds, string English, string Korean)[] Units =
+    public static readonly (long Milliseconds, string English, string Korean)[] Units =
     [
         (86_400_000, " d", "일"),
         (3_600_000, " h", "시간"),

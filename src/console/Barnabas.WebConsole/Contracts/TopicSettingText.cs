@@ -7,8 +7,6 @@ namespace Barnabas.WebConsole.Contracts;
 /// <summary>Explains a topic setting: its value with a unit, and its description.</summary>
 internal static class TopicSettingText
 {
-    private static readonly string[] SizeUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-
     /// <returns>The value with a unit, or null if it has none or is not a number.</returns>
     public static string? FormatValue(string name, string? value, bool isKorean)
     {
@@ -45,12 +43,11 @@ internal static class TopicSettingText
         return WebUtility.HtmlDecode(text.Append(rest).ToString());
     }
 
-    // Settings are usually powers of two, which decimal units would obscure.
     private static string FormatSize(long bytes)
     {
         var (size, unit) = ((decimal)bytes, 0);
         for (; size >= 1024; unit++)
             size /= 1024;
-        return string.Create(CultureInfo.InvariantCulture, $"{(size == Math.Round(size, 1) ? "" : "≈ ")}{size:0.#} {SizeUnits[unit]}");
+        return string.Create(CultureInfo.InvariantCulture, $"{(size == Math.Round(size, 1) ? "" : "≈ ")}{size:0.#} {Wording.SizeUnits[unit]}");
     }
 }

@@ -105,3 +105,7 @@ public sealed record TopicChange(int? Partitions, IReadOnlyDictionary<string, st
     /// <summary>The configuration values that the user saw. The request is rejected if one of them has changed.</summary>
     public IReadOnlyDictionary<string, string?>? Expected { get; init; }
 }
+
+/// <summary>The effect of a change to a topic's configuration.</summary>
+/// <param name="Records">The number of existing records that it can delete.</param>
+public sealed record RecordLoss(long Records);

@@ -14,6 +14,9 @@ internal static class Wording
     /// <summary>Three bars, as SVG of 24 by 24 units.</summary>
     public const string MenuIcon = """<path d="M3 6h18M3 12h18M3 18h18" stroke="currentColor" stroke-width="2"/>""";
 
+    /// <summary>All sizes use binary units, because Kafka's settings are usually powers of two.</summary>
+    public static readonly string[] SizeUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+
     public static string Of(string english, bool isKorean) => isKorean ? Korean.Translations.GetValueOrDefault(english, english) : english;
 
     /// <summary>The language that the language button selects, with its accessible name.</summary>
@@ -103,6 +106,12 @@ internal static class Wording
             isKorean
         );
 
+    /// <summary>Explains the records that a search or an export omits, because they are beyond the last stable offsets.</summary>
+    public static string Unstable(long records, bool isKorean) =>
+        isKorean
+            ? $"레코드 {Count(records)}건이 열린 트랜잭션이 끝나기를 기다리고 있어 포함되지 않습니다. 포함하려면 격리 수준을 read_uncommitted로 바꾸세요."
+            : $"Records waiting for an open transaction to end: {Count(records)}. To include them, select the isolation level read_uncommitted.";
+
     /// <summary>Marks a figure that omits unavailable partitions as a lower bound.</summary>
     public static string AtLeast(string figure, bool isPartial) => isPartial && figure.Length > 0 ? "≥ " + figure : figure;
 
@@ -133,13 +142,12 @@ internal static class Wording
 
     public static string Bytes(long? bytes)
     {
-        string[] units = ["B", "KB", "MB", "GB", "TB"];
         if (bytes is null)
             return "";
         var (size, unit) = ((double)bytes, 0);
-        for (; size >= 1000 && unit < units.Length - 1; unit++)
-            size /= 1000;
-        return string.Create(CultureInfo.InvariantCulture, $"{size.ToString(size < 10 && unit > 0 ? "0.0" : "0", CultureInfo.InvariantCulture)} {units[unit]}");
+        for (; size >= 1024; unit++)
+            size /= 1024;
+        return $"{size.ToString(size < 10 ? "0.#" : "0", CultureInfo.InvariantCulture)} {SizeUnits[unit]}";
     }
 
     private static string Partitions(Problem problem) => problem.Figure == 1 ? "partition" : "partitions";

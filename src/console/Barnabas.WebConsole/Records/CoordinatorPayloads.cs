@@ -18,6 +18,8 @@ internal static class CoordinatorPayloads
         ["__share_group_state"] = (ShareRecordCatalog.NewKey, ShareRecordCatalog.NewValue),
     };
 
+    public static bool Decodes(string topic) => Catalogs.ContainsKey(topic);
+
     /// <returns>Null if the topic does not belong to a coordinator.</returns>
     public static Payload? Decode(ConsumeResult<byte[]?, byte[]?> record, byte[] bytes, bool isKey)
     {

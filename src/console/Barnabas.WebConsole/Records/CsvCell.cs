@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
@@ -6,6 +7,8 @@ namespace Barnabas.WebConsole.Records;
 /// <summary>Formats untrusted text as a CSV cell. An apostrophe stops spreadsheets from evaluating or converting the text that follows it.</summary>
 internal static partial class CsvCell
 {
+    private static readonly SearchValues<char> Quoted = SearchValues.Create(",;|\t\"\r\n");
+
     /// <summary>Null is an empty cell and the empty string is quoted, as in PostgreSQL.</summary>
     public static string Format(string? text)
     {
@@ -14,8 +17,11 @@ internal static partial class CsvCell
         if (PlainNumber().IsMatch(text))
             return text;
         var isConverted = text is ['\t' or '\r' or '\n', ..] || double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
-        text = FormulaStart().Replace(isConverted ? "'" + text : text, "'");
-        return text.Length == 0 || text.AsSpan().IndexOfAny(",;|\t\"\r\n") >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+        text = isConverted ? "'" + text : text;
+        // The regular expression tests every position, and most text has no place where a formula could start.
+        if (text is not ['{' or '[' or (>= '0' and <= '9') or (>= 'A' and <= 'Z') or (>= 'a' and <= 'z'), ..] || text.AsSpan().IndexOfAny(";|\t\r\n") >= 0)
+            text = FormulaStart().Replace(text, "'");
+        return text.Length == 0 || text.AsSpan().ContainsAny(Quoted) ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }
 
     /// <summary>Escapes the formulas in a message that is written without quotes.</summary>

@@ -12,6 +12,8 @@ internal sealed class JsonPathFilter(string path)
     private readonly bool _mayReachOmitted =
         path.Contains("..", StringComparison.Ordinal) || path.Count(letter => letter is '.' or '[') >= SearchableJson.MaxDepth;
 
+    public JsonPathScreen Screen { get; } = new(path);
+
     /// <returns>Null if the value is too deep or too large to decide. False if it is not JSON.</returns>
     /// <exception cref="FormatException">A regular expression is invalid or too slow.</exception>
     public bool? Matches(string text)

@@ -29,6 +29,9 @@ internal sealed record Payload(byte[]? Bytes, ContentKind Kind, string Text)
     /// <summary>Whether the format was inferred only from the size and magnitude of the data.</summary>
     public bool IsGuess { get; init; }
 
+    /// <summary>Whether the data could not be converted to text, so that a search cannot exclude it.</summary>
+    public bool IsUndecoded { get; init; }
+
     public Content ToContent(int maxLength)
     {
         var size = Bytes?.Length ?? 0;

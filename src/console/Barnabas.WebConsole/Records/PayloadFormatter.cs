@@ -21,12 +21,16 @@ internal static class PayloadFormatter
     // Control characters other than tab, CR and LF.
     private static readonly SearchValues<byte> Control = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 13]).Select(code => (byte)code), 127]);
 
-    public static Payload Detect(byte[]? bytes)
+    public static bool IsText(ReadOnlySpan<byte> bytes) => !bytes.ContainsAny(Control) && Utf8.IsValid(bytes);
+
+    /// <param name="bytes">The data.</param>
+    /// <param name="detectsJson">Whether to tell JSON from other text, which only the display needs.</param>
+    public static Payload Detect(byte[]? bytes, bool detectsJson = true)
     {
         if (bytes is null)
             return new(null, ContentKind.Null, "");
-        if (Utf8.IsValid(bytes) && !bytes.AsSpan().ContainsAny(Control))
-            return new(bytes, IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Encoding.UTF8.GetString(bytes));
+        if (IsText(bytes))
+            return new(bytes, detectsJson && IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Encoding.UTF8.GetString(bytes));
         return GuessNumber(bytes) is { } format ? Read(bytes, format) with { IsGuess = true } : Read(bytes, PayloadFormat.Hex);
     }
 
@@ -53,7 +57,7 @@ internal static class PayloadFormatter
         return new(bytes, value is Guid || !char.IsAsciiDigit(text[^1]) ? ContentKind.Text : ContentKind.Number, text) { Format = format.ToString() };
     }
 
-    public static Payload Undecodable(byte[] bytes, string error) => new(bytes, ContentKind.Binary, "") { Error = error };
+    public static Payload Undecodable(byte[] bytes, string error) => new(bytes, ContentKind.Binary, "") { Error = error, IsUndecoded = true };
 
     private static PayloadFormat? GuessNumber(ReadOnlySpan<byte> bytes) =>
         bytes.Length switch

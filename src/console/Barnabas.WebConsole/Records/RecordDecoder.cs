@@ -12,7 +12,7 @@ namespace Barnabas.WebConsole.Records;
 /// <summary>
 /// Deserializes the records of one search or export. A payload that cannot be decoded keeps its bytes and carries the error. Not thread-safe.
 /// </summary>
-internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, TimeProvider time)
+internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, TimeProvider time, bool detectsJson = true)
 {
     // Binary data that starts with a zero byte looks like a different schema ID in every record.
     private const int MaxFailedLookups = 16;
@@ -21,6 +21,8 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
 
     private readonly Dictionary<SchemaId, LookupResult> _keyFailures = [];
     private readonly Dictionary<SchemaId, LookupResult> _valueFailures = [];
+    private (SchemaId Id, LookupResult Result)? _lastKey;
+    private (SchemaId Id, LookupResult Result)? _lastValue;
     private TimeSpan _waited;
 
     /// <summary>Masks the secrets in Kafka Connect's records.</summary>
@@ -44,6 +46,27 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
         return new(record, await DecodeAsync(record, isKey: true, stop), await DecodeAsync(record, isKey: false, stop));
     }
 
+    /// <summary>Decodes a record, unless the filter rejects its key.</summary>
+    public async ValueTask<DecodedRecord?> DecodeCandidateAsync(ConsumeResult<byte[]?, byte[]?> record, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        var key = await DecodeAsync(record, isKey: true, stop);
+        if (query.Filter.MatchesKey(key) == false)
+            return null;
+        record = Mask(record);
+        return new(record, key, await DecodeAsync(record, isKey: false, stop));
+    }
+
+    private static ReadOnlySpan<byte> FindIdHeader(ConsumeResult<byte[]?, byte[]?> record, bool isKey)
+    {
+        for (var at = record.Headers.Count - 1; at >= 0; at--)
+        {
+            if (record.Headers[at].Key == SchemaId.HeaderName(isKey))
+                return record.Headers[at].Value.GetValueOrDefault().Span;
+        }
+        return [];
+    }
+
     private static Payload DecodeWith(ResolvedSchema schema, byte[] bytes, ReadOnlyMemory<byte> body)
     {
         var format = $"{(schema.Schema.Type == SchemaRegistry.SchemaType.Json ? "JSON Schema" : schema.Schema.Type.ToString())} #{schema.Id}";
@@ -52,7 +75,9 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
             var (json, hasUnknownFields) = schema.Schema is ProtobufSchema protobuf
                 ? DecodeProtobuf(protobuf, body.Span)
                 : (schema.Schema.DecodeToJson(body, JsonStyle.Readable), false);
-            return new(bytes, ContentKind.Json, JsonText.Format(json, isIndented: false)) { Format = format, HasUnknownFields = hasUnknownFields };
+            // The JSON is compact already, so formatting changes only its escapes.
+            var text = json.Contains('\\', StringComparison.Ordinal) ? JsonText.Format(json, isIndented: false) : json;
+            return new(bytes, ContentKind.Json, text) { Format = format, HasUnknownFields = hasUnknownFields };
         }
         catch (InvalidDataException error)
         {
@@ -80,17 +105,17 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
         if (isAuto && CoordinatorPayloads.Decode(record, bytes, isKey) is { } coordinated)
             return coordinated;
         if (schemas is null)
-            return isAuto ? PayloadFormatter.Detect(bytes) : PayloadFormatter.Undecodable(bytes, SchemaLookup.NotConfigured);
-        var header = record.Headers.Where(header => header.Key == SchemaId.HeaderName(isKey)).Select(header => header.Value).LastOrDefault();
-        if (!SchemaId.TryRead(bytes, header.GetValueOrDefault().Span, out var id, out var body) || (isAuto && id is { Id: <= 0, Guid: null }))
-            return isAuto ? PayloadFormatter.Detect(bytes) : PayloadFormatter.Undecodable(bytes, "The data has no schema ID.");
-        var found = await FindAsync(schemas, id, isKey, stop);
+            return isAuto ? PayloadFormatter.Detect(bytes, detectsJson) : PayloadFormatter.Undecodable(bytes, SchemaLookup.NotConfigured);
+        if (!SchemaId.TryRead(bytes, FindIdHeader(record, isKey), out var id, out var body) || (isAuto && id is { Id: <= 0, Guid: null }))
+            return isAuto ? PayloadFormatter.Detect(bytes, detectsJson) : PayloadFormatter.Undecodable(bytes, "The data has no schema ID.");
+        var found = (isKey ? _lastKey : _lastValue) is { } last && last.Id == id ? last.Result : await FindAsync(schemas, id, isKey, stop);
+        (isKey ? ref _lastKey : ref _lastValue) = (id, found);
         var payload = found.Schema is { } schema ? DecodeWith(schema, bytes, body) : PayloadFormatter.Undecodable(bytes, found.Error!);
         if (!isAuto || payload.Error is null)
             return payload;
         // An Int64 also starts with a zero byte.
         var detected = PayloadFormatter.Detect(bytes);
-        return detected.IsGuess && !found.IsUnavailable ? detected : detected with { Error = payload.Error };
+        return detected.IsGuess && !found.IsUnavailable ? detected : detected with { Error = payload.Error, IsUndecoded = true };
     }
 
     private async ValueTask<LookupResult> FindAsync(SchemaLookup lookup, SchemaId id, bool isKey, CancellationToken stop)

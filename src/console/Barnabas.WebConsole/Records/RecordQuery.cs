@@ -1,4 +1,5 @@
 using Barnabas.Client;
+using Barnabas.Operations.Probing;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
@@ -17,6 +18,12 @@ internal sealed record RecordQuery
 
     /// <summary>An offset, or a time in Unix epoch milliseconds.</summary>
     public long At { get; init; }
+
+    /// <summary>The timestamps that a record must have.</summary>
+    public TimeRange Times { get; init; } = TimeRange.All;
+
+    /// <summary>The ID of the topic that <see cref="Positions"/> and <see cref="After"/> refer to, or null if it is unknown.</summary>
+    public string? TopicId { get; init; }
 
     /// <summary>The offsets at which to resume a previous search, by partition, or null for a new search.</summary>
     public IReadOnlyDictionary<int, long>? Positions { get; init; }
@@ -48,14 +55,17 @@ internal sealed record RecordQuery
             "time" => SearchFrom.Time,
             var other => throw new FormatException($"from must be newest, oldest, live, offset or time, not {other}"),
         };
+        var at = from is SearchFrom.Offset or SearchFrom.Time
+            ? query.Number("at") ?? throw new FormatException("at is missing: specify an offset, or a time in Unix epoch milliseconds")
+            : 0;
+        var times = new TimeRange(from == SearchFrom.Time ? at : TimeRange.All.Since, query.Number("until") ?? TimeRange.All.Until);
         return new RecordQuery
         {
             Topic = topic,
             Partition = query.Number("partition") is { } partition ? (int)Math.Min(partition, int.MaxValue) : null,
             From = from,
-            At = from is SearchFrom.Offset or SearchFrom.Time
-                ? query.Number("at") ?? throw new FormatException("at is missing: specify an offset, or a time in Unix epoch milliseconds")
-                : 0,
+            At = at,
+            Times = times.Since < times.Until ? times : throw new FormatException("The end time must be later than the start time."),
             Positions = query["on"] is { Length: > 0 } on ? OffsetToken.Parse(on) : null,
             Isolation = query["isolation"] switch
             {
@@ -66,7 +76,7 @@ internal sealed record RecordQuery
             },
             KeyFormat = ParseFormat(query, "keyFormat"),
             ValueFormat = ParseFormat(query, "valueFormat"),
-            Filter = new RecordFilter(query["text"].Trim(), query["key"].Trim(), query["path"].Trim()),
+            Filter = new RecordFilter(query["text"].Trim(), query["keyText"].Trim(), query["path"].Trim(), query["key"]),
             Most = (int)Math.Clamp(query.Number("most") ?? Math.Min(50, most), 1, most),
         };
     }

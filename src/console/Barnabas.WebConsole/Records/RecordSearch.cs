@@ -4,6 +4,7 @@ using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Operations.Probing;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Registry;
 
@@ -16,7 +17,8 @@ namespace Barnabas.WebConsole.Records;
 /// </summary>
 internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, ClientEnvironment environment)
 {
-    private const int LargestStep = 10_000;
+    // Each step discards the data that the previous one has prefetched.
+    private const int LargestStep = 200_000;
 
     // The smallest size has space for a decompressed batch, or for the decoded forms of a record of 1 MiB.
     private const long MinReadBytes = 12 * 1024 * 1024;
@@ -34,6 +36,7 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         var ranges = await FindRangesAsync(query, stop);
         var search = new Search(query, ranges);
         var decoder = new RecordDecoder(query, schemas, environment.Time);
+        var screen = new RecordScreen(query, schemas is not null);
         var reportedAt = environment.Time.GetTimestamp();
         // Polling an idle topic opens no connections.
         using var memory = ranges.Ranges.Values.Any(range => range.From < range.To) ? await ClaimMemoryAsync(MemoryTimeout, stop) : null;
@@ -43,11 +46,16 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
             reader.Assign(step);
             while (reader is { Remaining.Count: > 0, IsStalled: false })
             {
-                var open = reader.Remaining.Keys.ToList();
-                foreach (var record in await reader.PollAsync(stop))
-                    search.Take(await decoder.DecodeAsync(record, stop));
-                foreach (var partition in open.Except(reader.Remaining.Keys))
+                foreach (var record in await PollCandidatesAsync(reader, screen, search, stop))
+                {
+                    if (!search.IsSatisfied(record.Partition) && await decoder.DecodeCandidateAsync(record, stop) is { } decoded)
+                        search.Take(decoded);
+                }
+                foreach (var partition in step.Count == reader.Remaining.Count ? [] : step.Keys.Except(reader.Remaining.Keys).ToList())
+                {
                     search.Complete(partition);
+                    step.Remove(partition);
+                }
                 if (environment.Time.GetElapsedTime(reportedAt) < ProgressInterval)
                     continue;
                 yield return search.TakeProgress(isLast: false);
@@ -78,7 +86,13 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
                 };
                 reportedAt = environment.Time.GetTimestamp();
             }
-            query = query with { After = OffsetToken.Parse(found.Next ?? found.Ends!), Positions = null, Most = RecordQuery.MaxRecords };
+            query = query with
+            {
+                After = OffsetToken.Parse(found.Next ?? found.Ends!),
+                Positions = null,
+                TopicId = found.TopicId,
+                Most = RecordQuery.MaxRecords,
+            };
             if (found.Next is null)
                 await Task.Delay(ProgressInterval, environment.Time, stop);
         }
@@ -103,48 +117,73 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
             Partition = partition.Partition,
             Isolation = IsolationLevel.ReadUncommitted,
         };
-        var (first, end) = (await RequireRangesAsync(query, stop))[partition];
+        var (first, end) = (await RequireRangesAsync(query, stop)).Ranges[partition];
         if (offset < first || offset >= end)
             return null;
-        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, MemoryTimeout, stop))
+        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, hasRegistry: false, MemoryTimeout, stop))
             return record;
         return null;
     }
 
     /// <summary>Finds the offset ranges of a query, and fails if a partition is unavailable.</summary>
-    public async Task<Dictionary<TopicPartition, (long From, long To)>> RequireRangesAsync(RecordQuery query, CancellationToken stop)
+    public async Task<SearchRanges> RequireRangesAsync(RecordQuery query, CancellationToken stop)
     {
         var found = await FindRangesAsync(query, stop);
-        return found.Unavailable.Count == 0 ? found.Ranges : throw Unavailable(query, found.Unavailable);
+        return found.Unavailable.Count == 0 ? found : throw Unavailable(query, found.Unavailable);
     }
 
     /// <summary>Fails unless the memory for a read becomes available soon.</summary>
     public async Task RequireMemoryAsync(CancellationToken stop) => (await ClaimMemoryAsync(MemoryTimeout, stop)).Dispose();
 
-    /// <summary>Reads all records in the ranges, unfiltered and unmasked, once there is memory. Fails if a partition becomes unavailable.</summary>
+    /// <summary>Reads the records in the ranges that may match, unmasked, once there is memory. Fails if a partition becomes unavailable.</summary>
     public IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
         RecordQuery query,
         Dictionary<TopicPartition, (long From, long To)> ranges,
+        bool hasRegistry,
         CancellationToken stop
-    ) => ReadAsync(query, ranges, TimeSpan.MaxValue, stop);
+    ) => ReadAsync(query, ranges, hasRegistry, TimeSpan.MaxValue, stop);
 
     private async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
         RecordQuery query,
         Dictionary<TopicPartition, (long From, long To)> ranges,
+        bool hasRegistry,
         TimeSpan memoryTimeout,
         [EnumeratorCancellation] CancellationToken stop
     )
     {
         using var memory = await ClaimMemoryAsync(memoryTimeout, stop);
         await using var reader = OpenReader(query);
+        var screen = new RecordScreen(query, hasRegistry);
         reader.Assign(ranges);
         while (reader.Remaining.Count > 0)
         {
             if (reader.IsStalled)
                 throw Unavailable(query, reader.Remaining.Keys.Select(partition => partition.Partition));
-            foreach (var record in await reader.PollAsync(stop))
+            foreach (var record in await PollCandidatesAsync(reader, screen, null, stop))
                 yield return record;
         }
+    }
+
+    private static async Task<List<ConsumeResult<byte[]?, byte[]?>>> PollCandidatesAsync(
+        RangeReader reader,
+        RecordScreen screen,
+        Search? search,
+        CancellationToken stop
+    )
+    {
+        List<ConsumeResult<byte[]?, byte[]?>> candidates = [];
+        (int Partition, long First, long Last)? seen = null;
+        await reader.PollInPlaceAsync(
+            (TopicPartition partition, in RecordView record) =>
+            {
+                seen = (partition.Partition, seen?.First ?? record.Timestamp, record.Timestamp);
+                screen.Collect(partition, record, candidates);
+            },
+            stop
+        );
+        if (seen is var (number, first, last))
+            search?.Observe(number, first, last);
+        return candidates;
     }
 
     private static KafkaException Unavailable(RecordQuery query, IEnumerable<int> partitions) =>

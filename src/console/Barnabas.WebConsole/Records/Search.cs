@@ -57,15 +57,23 @@ internal sealed class Search
         return step;
     }
 
+    /// <summary>Notes the timestamps of the first and the last of some records of the current step, whether or not they match.</summary>
+    public void Observe(int partition, long first, long last)
+    {
+        var scan = _scans[partition];
+        scan.Edge = _isBackwards ? scan.Edge ?? first : last;
+    }
+
+    /// <summary>Whether further matches in the current step of a partition cannot be part of the page.</summary>
+    public bool IsSatisfied(int partition) => !_isBackwards && _scans[partition].Matches.Count > _query.Most;
+
     /// <summary>Adds a record of the current step. The records of a partition arrive in offset order.</summary>
     public void Take(DecodedRecord record)
     {
         var scan = _scans[record.Source.Partition];
-        if (!_isBackwards || scan.Edge is null)
-            scan.Edge = record.Source.Timestamp;
         // One match more than a page is kept: it will be displaced, and marks the start of the next page.
         var isFull = scan.Matches.Count > _query.Most;
-        if (isFull && !_isBackwards)
+        if (IsSatisfied(record.Source.Partition))
             return;
         var matches = _query.Filter.Matches(record);
         if (matches is null || record.Key.Error is not null || record.Value.Error is not null)
@@ -113,6 +121,7 @@ internal sealed class Search
             Ends = isLast ? CreateToken(_ranges.Ranges.ToDictionary(range => range.Key.Partition, range => range.Value.To), _query.After) : null,
             Unavailable = [.. _ranges.Unavailable, .. _scans.Where(one => one.Value.IsAbandoned).Select(one => one.Key)],
             Unstable = _ranges.Unstable,
+            TopicId = _ranges.TopicId,
             Undecoded = _undecoded,
         };
     }

@@ -12,11 +12,17 @@ internal sealed record SearchRanges(Dictionary<TopicPartition, (long From, long 
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    public string? TopicId { get; init; }
+
     /// <exception cref="KafkaException">The cluster is unreachable or rejects a request, or the partition does not exist.</exception>
     public static async Task<SearchRanges> FindAsync(AdminClient admin, RecordQuery query, IsolationLevel isolation, CancellationToken stop)
     {
         string[] topics = [query.Topic];
         var described = (await admin.DescribeTopicsAsync(topics, cancellationToken: stop))[query.Topic].Value;
+        var topicId = described.TopicId.ToString();
+        // The offsets of a deleted topic mean nothing in the one that has its name now, whose records are all new.
+        if (query.TopicId is not null && query.TopicId != topicId)
+            query = query with { Positions = null, After = new Dictionary<int, long>() };
         var partitions = described.Partitions.Where(one => query.Partition is null || one.Partition == query.Partition).ToList();
         if (partitions.Count == 0)
             throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {query.Topic} has no partition {query.Partition}.");
@@ -36,7 +42,10 @@ internal sealed record SearchRanges(Dictionary<TopicPartition, (long From, long 
             ranges,
             [.. partitions.Select(one => one.Partition).Except(ranges.Keys.Select(one => one.Partition)).Order()],
             ranges.Keys.Sum(one => Math.Max(0, highWatermark[one] - end[one]))
-        );
+        )
+        {
+            TopicId = topicId,
+        };
 
         async Task<Dictionary<TopicPartition, long>> ListAsync(OffsetSpec spec, IsolationLevel level) =>
             (await admin.ListOnlineOffsetsAsync(searched, spec, level, Timeout, stop))
@@ -46,7 +55,7 @@ internal sealed record SearchRanges(Dictionary<TopicPartition, (long From, long 
 
     private static (long From, long To) Select(RecordQuery query, int partition, long first, long end, long atTime)
     {
-        // A bound beyond the end means that the log was truncated or the topic re-created.
+        // A bound beyond the end means that the log was truncated.
         if (query.After is not null && query.After.TryGetValue(partition, out var after) && after <= end)
             first = Math.Max(first, after);
         if (query.From == SearchFrom.Newest)

@@ -37,7 +37,10 @@ internal sealed class AccessRoutes(SessionStore sessions)
                 quota.Values.ToDictionary(value => value.Key, value => (double?)value.Value)
             ))
         );
-        return ApiResults.Json(new Access(users, usersFailure, acls, aclsFailure, quotas, quotasFailure), ConsoleJson.Default.Access);
+        return ApiResults.Json(
+            new Access(users, usersFailure, acls, aclsFailure, quotas, quotasFailure) { LoginName = context.Clients.LoginName },
+            ConsoleJson.Default.Access
+        );
     }
 
     // Each list can fail separately: they require different ACLs, and a cluster may have no authorizer.
@@ -70,6 +73,9 @@ internal sealed class AccessRoutes(SessionStore sessions)
     public async Task<HttpAnswer?> DeleteUserAsync(RouteContext context)
     {
         var user = context["user"];
+        // The user who deletes a login is an administrator, so this keeps at least one.
+        if (user == context.Clients.LoginName)
+            throw new FormatException($"{user}: {Wording.Of(Access.OwnLogin, context.IsKorean)}");
         string[] users = [user];
         var known = (await context.Clients.Admin.DescribeUserScramCredentialsAsync(users, cancellationToken: context.Stop))[user].Value;
         await AlterAsync(context, user, [.. known.Select(one => UserScramCredentialAlteration.Delete(user, one.Mechanism))]);

@@ -38,17 +38,18 @@ internal static class ConsoleRoutes
             new("PATCH", "/api/topics/{topic}", SignedIn, Write, TopicRoutes.ChangeAsync),
             new("DELETE", "/api/topics/{topic}", SignedIn, Write, TopicRoutes.DeleteAsync),
             new("GET", "/api/topics/{topic}/configs", SignedIn, Read, TopicRoutes.ConfigsAsync),
+            new("GET", "/api/topics/{topic}/loss", SignedIn, Read, TopicRoutes.EstimateLossAsync),
             new("GET", "/api/topics/{topic}/diagnosis", SignedIn, Read, DiagnosisRoutes.TopicAsync),
             .. RecordRoutes.Create(options),
             new("GET", "/api/groups", SignedIn, Read, GroupRoutes.ListAsync),
             new("GET", "/api/groups/{group}", SignedIn, Read, groups.DescribeAsync),
             new("GET", "/api/groups/{group}/diagnosis", SignedIn, Read, DiagnosisRoutes.GroupAsync),
             new("DELETE", "/api/groups/{group}", SignedIn, Write, GroupRoutes.DeleteAsync),
-            new("POST", "/api/groups/{group}/offsets", SignedIn, Write, GroupRoutes.ResetAsync)
+            new("POST", "/api/groups/{group}/offsets", SignedIn, Write, OffsetRoutes.ResetAsync)
             {
                 IsPreview = request => !request.Body.IsEmpty && RouteContext.Read(request, ConsoleJson.Default.GroupReset).IsPreview,
             },
-            new("DELETE", "/api/groups/{group}/offsets/{topic}", SignedIn, Write, GroupRoutes.DeleteOffsetsAsync),
+            new("DELETE", "/api/groups/{group}/offsets/{topic}", SignedIn, Write, OffsetRoutes.DeleteAsync),
             new("GET", "/api/mirroring", SignedIn, Read, MirrorRoutes.ListAsync),
             new("GET", "/api/mirroring/{index}", SignedIn, Read, MirrorRoutes.DescribeAsync),
             new("GET", "/api/access", SignedIn, Read, AccessRoutes.ListAsync),
@@ -73,6 +74,7 @@ internal static class ConsoleRoutes
             new("GET", "/api/connect/connectors/{connector}/status", DescribeClusterConfigs, Read, connect.ConnectorAsync),
             new("GET", "/api/connect/connectors/{connector}/topics", DescribeClusterConfigs, Read, connect.ForwardAsync),
             new("PUT", "/api/connect/connectors/{connector}/topics/reset", AlterClusterConfigs, Write, connect.ConnectorAsync),
+            new("DELETE", "/api/connect/connectors/{connector}/lost", AlterClusterConfigs, Write, connect.ConnectorAsync),
             new("POST", "/api/connect/connectors/{connector}/restart", AlterClusterConfigs, Write, connect.ConnectorAsync),
             new("PUT", "/api/connect/connectors/{connector}/pause", AlterClusterConfigs, Write, connect.ConnectorAsync),
             new("PUT", "/api/connect/connectors/{connector}/resume", AlterClusterConfigs, Write, connect.ConnectorAsync),

@@ -59,9 +59,6 @@ internal sealed class DiagnosisRoutes(ConnectRoutes connect)
         );
         return ApiResults.Json(report, ConsoleJson.Default.DiagnosisReport);
 
-        DiagnosisRow ToRow(Explanation one) =>
-            context.IsKorean && KoreanCauses.Templates.TryGetValue(one.Cause.Code, out var korean)
-                ? new(one.Cause.Code, Explanation.Fill(korean.Problem, one.Evidence), one.FormatRemedy(korean.Remedy, KoreanCauses.TemplateOf))
-                : new(one.Cause.Code, one.Problem, one.Remedy);
+        DiagnosisRow ToRow(Explanation one) => Remedies.ToRow(one, context.IsKorean);
     }
 }

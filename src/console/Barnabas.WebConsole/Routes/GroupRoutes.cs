@@ -6,7 +6,7 @@ using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Routes;
 
-/// <summary>The routes for groups: members, lag and offset resets.</summary>
+/// <summary>The routes for groups: members and lag.</summary>
 /// <param name="lockedRecords">Returns the acquired record counts of a share group. Null if unavailable.</param>
 internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartition, long>>? lockedRecords)
 {
@@ -48,7 +48,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], rows.Count);
     }
 
-    private static async Task<Outcome<GroupDescription>> DescribeGroupAsync(RouteContext context, GroupRow group)
+    public static async Task<Outcome<GroupDescription>> DescribeGroupAsync(RouteContext context, GroupRow group)
     {
         var admin = context.Clients.Admin;
         var described =
@@ -215,59 +215,6 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         ];
     }
 
-    public static async Task<HttpAnswer?> ResetAsync(RouteContext context)
-    {
-        // The group may have committed offsets or stopped since the last poll.
-        await context.Clients.Watch.RefreshAsync(context.Stop);
-        if (await FindGroupAsync(context) is not var (view, group))
-            return null;
-        var reset = context.Read(ConsoleJson.Default.GroupReset);
-        var committed = await RequireCommittedAsync(context, view, group);
-        var wanted =
-            reset.Topic is null ? committed.Keys
-            : view.Sample.Topics.TryGetValue(reset.Topic, out var topic)
-                ? topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Partition))
-            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {reset.Topic} not found.");
-        var planner = new OffsetPlanner(context.Clients.Admin, context.Clients.Time);
-        var plan = await planner.PlanAsync(
-            reset,
-            [.. wanted.Where(partition => reset.Partition is null || partition.Partition == reset.Partition)],
-            committed,
-            context.Stop
-        );
-        if (!reset.IsPreview)
-        {
-            if (group.State is not ("Empty" or "Dead"))
-                throw new KafkaException(
-                    ErrorCode.NonEmptyGroup,
-                    $"Stop the members of {group.Id} first. Offsets can only be reset for an inactive group, but its state is {group.State}."
-                );
-            var outcomes =
-                group.Type == "share"
-                    ? await context.Clients.Admin.AlterShareGroupOffsetsAsync(
-                        group.Id,
-                        plan.ToDictionary(one => one.Key, one => one.Value),
-                        cancellationToken: context.Stop
-                    )
-                    : await context.Clients.Admin.AlterGroupOffsetsAsync(
-                        group.Id,
-                        plan.ToDictionary(one => one.Key, one => new OffsetAndMetadata(one.Value)),
-                        cancellationToken: context.Stop
-                    );
-            foreach (var outcome in outcomes.Values)
-                _ = outcome.Value;
-            await context.Clients.Watch.RefreshAsync(context.Stop);
-        }
-        return ApiResults.Json<IReadOnlyList<ResetRow>>(
-            [
-                .. plan.OrderBy(one => one.Key.Topic, StringComparer.Ordinal)
-                    .ThenBy(one => one.Key.Partition)
-                    .Select(one => new ResetRow(one.Key.Topic, one.Key.Partition, committed.TryGetValue(one.Key, out var old) ? old : null, one.Value)),
-            ],
-            ConsoleJson.Default.ResetRows
-        );
-    }
-
     public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
     {
         if (await FindGroupAsync(context) is not (_, { Id: var group }))
@@ -278,40 +225,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         return ApiResults.Done(group);
     }
 
-    public static async Task<HttpAnswer?> DeleteOffsetsAsync(RouteContext context)
-    {
-        // The group may have committed offsets for more partitions since the last poll.
-        await context.Clients.Watch.RefreshAsync(context.Stop);
-        if (await FindGroupAsync(context) is not var (view, group))
-            return null;
-        var (topic, admin) = (context["topic"], context.Clients.Admin);
-        var partitions = (await RequireCommittedAsync(context, view, group)).Keys.Where(partition => partition.Topic == topic).ToList();
-        if (partitions.Count == 0)
-            return ApiResults.Failed(404, $"Group {group.Id} has no committed offsets for {topic}.");
-        var outcomes =
-            group.Type == "share"
-                ? (await admin.DeleteShareGroupOffsetsAsync(group.Id, [topic], cancellationToken: context.Stop)).Values
-                : (await admin.DeleteGroupOffsetsAsync(group.Id, partitions, cancellationToken: context.Stop)).Values;
-        foreach (var outcome in outcomes)
-        {
-            if (outcome.Error?.ErrorCode is ErrorCode.GroupSubscribedToTopic or ErrorCode.NonEmptyGroup)
-                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Stop the members of {group.Id} first. They still use its offsets for {topic}.");
-            _ = outcome.Value;
-        }
-        await context.Clients.Watch.RefreshAsync(context.Stop);
-        return ApiResults.Done(topic);
-    }
-
-    private static async Task<IReadOnlyDictionary<TopicPartition, long>> RequireCommittedAsync(RouteContext context, ClusterView view, GroupRow group)
-    {
-        if (view.Sample.Committed.TryGetValue(group.Id, out var committed))
-            return committed;
-        // Reports the cause, such as a missing ACL.
-        _ = (await DescribeGroupAsync(context, group)).Value;
-        throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"The committed offsets of {group.Id} are unavailable. Try again.");
-    }
-
-    private static async Task<(ClusterView View, GroupRow Group)?> FindGroupAsync(RouteContext context)
+    public static async Task<(ClusterView View, GroupRow Group)?> FindGroupAsync(RouteContext context)
     {
         var view = await context.GetViewAsync();
         return view.Sample.Groups.ContainsKey(context["group"]) ? (view, view.Group(context["group"])) : null;

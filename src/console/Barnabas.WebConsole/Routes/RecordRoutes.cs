@@ -27,8 +27,9 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
             new("GET", "/api/topics/{topic}/records", SignedIn, Read, records.SearchAsync),
             new("POST", "/api/topics/{topic}/search", SignedIn, Read, records.SearchAsync),
             new("GET", "/api/topics/{topic}/records/{partition}/{offset}", SignedIn, Read, records.DescribeAsync),
-            new("GET", "/api/topics/{topic}/records/{partition}/{offset}/value", SignedIn, Read, DownloadValueAsync),
-            new("GET", "/api/topics/{topic}/file", SignedIn, Read, records.ExportAsync),
+            new("GET", "/api/topics/{topic}/records/{partition}/{offset}/value", SignedIn, Read, context => DownloadAsync(context, DownloadValueAsync)),
+            new("GET", "/api/topics/{topic}/file", SignedIn, Read, context => DownloadAsync(context, records.ExportAsync)),
+            new("GET", "/api/downloads/{download}", SignedIn, Read, DescribeDownloadAsync),
             new("GET", "/api/topics/{topic}/subjects", SignedIn, Read, produce.ListSubjectsAsync),
             new("POST", "/api/topics/{topic}/records", SignedIn, Write, produce.ProduceAsync),
             new("POST", "/api/topics/{topic}/copies", SignedIn, Write, ProduceRoutes.CopyAsync),
@@ -64,8 +65,13 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         var query = RecordQuery.Parse(topic, context.Query);
         if (context.Request.Method == "POST")
         {
-            var (on, after) = context.Read(RecordsJson.Default.SearchBounds);
-            query = query with { Positions = on is null ? query.Positions : OffsetToken.Parse(on), After = after is null ? null : OffsetToken.Parse(after) };
+            var (on, after, topicId) = context.Read(RecordsJson.Default.SearchBounds);
+            query = query with
+            {
+                Positions = on is null ? query.Positions : OffsetToken.Parse(on),
+                After = after is null ? null : OffsetToken.Parse(after),
+                TopicId = topicId,
+            };
         }
         var search = context.Clients.Search;
         if (query.From == SearchFrom.Live)
@@ -103,6 +109,29 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         );
     }
 
+    // A browser tells a page nothing about a download. The page therefore sends the request with check=true first, and then polls the download's state.
+    private static async Task<HttpAnswer?> DownloadAsync(RouteContext context, Func<RouteContext, Task<HttpAnswer?>> handle)
+    {
+        var (downloads, id) = (context.Clients.Downloads, context.Query["download"]);
+        HttpAnswer? response = null;
+        try
+        {
+            response = await handle(context);
+        }
+        finally
+        {
+            var failure = response is null ? Wording.Of("The download failed. Try again.", context.IsKorean) : null;
+            downloads.Set(id, new(context.Query["check"] != "true" && response?.Stream is null, failure));
+        }
+        return response is not null && context.Query["check"] == "true" ? ApiResults.Done(id) : response;
+    }
+
+    private static Task<HttpAnswer?> DescribeDownloadAsync(RouteContext context)
+    {
+        var state = context.Clients.Downloads.Find(context["download"]) ?? new(IsDone: true, Wording.Of("The download may be incomplete.", context.IsKorean));
+        return Task.FromResult<HttpAnswer?>(ApiResults.Json(state, ConsoleJson.Default.DownloadState));
+    }
+
     private async Task<HttpAnswer?> ExportAsync(RouteContext context)
     {
         if (await FindTopicAsync(context) is not { } topic)
@@ -115,18 +144,26 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         if (query.From is SearchFrom.Newest or SearchFrom.Live)
             query = query with { From = SearchFrom.Oldest, Positions = null };
         var ranges = await context.Clients.Search.RequireRangesAsync(query, context.Stop);
+        var hidden = ranges.Unstable > 0 ? Wording.Unstable(ranges.Unstable, context.IsKorean) : null;
+        if (hidden is not null && ranges.Ranges.Values.All(range => range.From == range.To))
+            throw new FormatException(hidden);
         await context.Clients.Search.RequireMemoryAsync(context.Stop);
-        var decoder = new RecordDecoder(query, schemas, context.Clients.Time);
+        var export = new RecordExport(query.Filter, new(query, schemas, context.Clients.Time, detectsJson: false), isCsv, context.IsKorean);
         var response = new HttpAnswer { ContentType = isCsv ? "text/csv; charset=utf-8" : "application/jsonl" };
         // Topic names contain no characters that need escaping in this header.
         response.AddHeader("Content-Disposition", $"attachment; filename=\"{topic}.{(isCsv ? "csv" : "jsonl")}\"");
-        response.Stream = (output, stop) =>
-            RecordFile.WriteAsync(
-                context.Clients.Search.ReadAsync(query, ranges, stop).Select(decoder.DecodeAsync).Where(query.Filter.MatchesOrThrow),
-                isCsv,
-                output,
-                stop
-            );
+        response.Stream = async (output, stop) =>
+        {
+            try
+            {
+                await export.WriteAsync(context.Clients.Search.ReadAsync(query, ranges.Ranges, schemas is not null, stop), output, stop);
+            }
+            finally
+            {
+                var problem = export.Problem is null ? hidden : $"{Wording.Of("The export is incomplete.", context.IsKorean)} {export.Problem}";
+                context.Clients.Downloads.Set(context.Query["download"], new(IsDone: true, problem));
+            }
+        };
         return response;
     }
 

@@ -26,10 +26,13 @@ internal sealed record RouteContext(HttpRequest Request, Route Route, string[] S
     /// <summary>The path prefix of the browser's URLs, without a trailing slash.</summary>
     public string Prefix { get; init; } = "";
 
-    public bool IsKorean => (CookieOf(Request, "language") ?? Request.Header("Accept-Language") ?? "").StartsWith("ko", StringComparison.OrdinalIgnoreCase);
+    public bool IsKorean => PrefersKorean(Request);
 
     /// <summary>The path segment that matched a parameter of the route's pattern.</summary>
     public string this[string parameter] => Segments[Array.IndexOf(Route.Segments, $"{{{parameter}}}")];
+
+    public static bool PrefersKorean(HttpRequest request) =>
+        (CookieOf(request, "language") ?? request.Header("Accept-Language") ?? "").StartsWith("ko", StringComparison.OrdinalIgnoreCase);
 
     public static string? CookieOf(HttpRequest request, string name) =>
         (request.Header("Cookie") ?? "")

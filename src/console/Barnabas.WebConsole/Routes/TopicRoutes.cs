@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Operations.Offsets;
 using Barnabas.Operations.Probing;
 using Barnabas.Protocol;
 using Barnabas.Web;
@@ -151,6 +152,36 @@ internal static class TopicRoutes
         }
         await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
+    }
+
+    /// <summary>Counts the records that setting <c>name</c> to <c>value</c>, or to its default, would delete.</summary>
+    public static async Task<HttpAnswer?> EstimateLossAsync(RouteContext context)
+    {
+        var (admin, query, resource) = (context.Clients.Admin, context.Query, new ConfigResource(ConfigResourceType.Topic, context["topic"]));
+        var configs = (await admin.DescribeConfigsAsync([resource], includeSynonyms: true, cancellationToken: context.Stop))[resource].Value;
+        var change = RetentionChange.Of(configs, query["name"], query["default"] == "true" ? null : query["value"]);
+        if (!change.DeletesRecords)
+            return ApiResults.Json(new RecordLoss(0), ConsoleJson.Default.RecordLoss);
+        await context.Clients.Watch.RefreshAsync(context.Stop);
+        var sample = (await context.GetViewAsync()).Sample;
+        if (!sample.Topics.TryGetValue(resource.Name, out var topic))
+            return null;
+        var rows = topic.Partitions.ToDictionary(one => new TopicPartition(topic.Name, one.Partition), one => RowOf(sample, topic.Name, one));
+        var planner = new OffsetPlanner(admin, null, context.Stop);
+        var (starts, _) = await planner.SeekAsync(rows.Keys, OffsetSpec.Earliest);
+        var (ends, _) = await planner.SeekAsync(rows.Keys, OffsetSpec.Latest);
+        var now = context.Clients.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var kept =
+            change.MayDeleteAny ? ends
+            : change.MaxAgeMs is { } age ? (await planner.SeekAsync(rows.Keys, OffsetSpec.ForTimestamp(Math.Max(0, now - age)))).Offsets
+            : starts;
+        var records = rows.Sum(one =>
+            Math.Max(
+                kept[one.Key] - starts[one.Key],
+                change.CountOverSize(ends[one.Key] - starts[one.Key], one.Value.Bytes + (one.Value.Tiers is { } tiers ? tiers.RemoteBytes : 0))
+            )
+        );
+        return ApiResults.Json(new RecordLoss(records), ConsoleJson.Default.RecordLoss);
     }
 
     public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)

@@ -48,7 +48,8 @@ internal sealed class SessionClients : IAsyncDisposable
         var total = Math.Max(TimeoutMs, request).ToString(CultureInfo.InvariantCulture);
         quick.TryAdd("request.timeout.ms", request.ToString(CultureInfo.InvariantCulture));
         quick.TryAdd("default.api.timeout.ms", total);
-        _admin = new AdminClient(AdminClientOptions.Parse(quick), environment);
+        var options = AdminClientOptions.Parse(quick);
+        (_admin, LoginName) = (new AdminClient(options, environment), user ?? options.Sasl.Username);
         Flow = new FlowMonitor(_admin, environment.Time);
         Diagnoses = new DiagnosisCache(environment.Time);
         var reading = new Dictionary<string, string>(quick)
@@ -65,7 +66,7 @@ internal sealed class SessionClients : IAsyncDisposable
         Search = new RecordSearch(_admin, consumer, environment);
         MirrorReports = new MirrorReportCache(consumer, environment);
         Classifier = new TopicClassifier(new TopicProbe(_admin, consumer, environment), environment.Time);
-        Watch = new ClusterMonitor(_admin, new AdminClient(AdminClientOptions.Parse(quick), environment), Classifier, environment.Time);
+        Watch = new ClusterMonitor(_admin, new AdminClient(options, environment), Classifier, environment.Time);
         Writer = new RecordWriter(
             ProducerOptions.Parse(
                 new Dictionary<string, string>(quick)
@@ -82,6 +83,11 @@ internal sealed class SessionClients : IAsyncDisposable
     }
 
     public string? User { get; }
+
+    /// <summary>The SASL user that the clients authenticate as, or null if there is none.</summary>
+    public string? LoginName { get; }
+
+    public Downloads Downloads { get; } = new();
 
     public TimeProvider Time { get; }
 

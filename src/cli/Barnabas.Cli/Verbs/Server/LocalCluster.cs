@@ -32,7 +32,8 @@ internal sealed class LocalCluster(
     string folder,
     int nodes,
     IReadOnlyDictionary<string, string> overrides,
-    ConsoleListener? console
+    ConsoleListener? console,
+    string? connect
 )
 {
     public const int MaxNodes = 9;
@@ -113,7 +114,7 @@ internal sealed class LocalCluster(
         {
             Pages = ConsolePages.FolderOf(context),
             Properties = new Dictionary<string, string>(access.Properties) { ["bootstrap.servers"] = Addresses() },
-            Connect = new Uri("http://localhost:8083/"),
+            Connect = connect is null ? null : new Uri(connect.TrimEnd('/') + "/"),
         };
         var started = await NodeConsole.StartAsync(
             url,

@@ -93,6 +93,7 @@ internal sealed class StartVerb : Verb
         if (options.IntOf(nodes) is < 1 or > LocalCluster.MaxNodes)
             throw new VerbException($"--nodes must be between 1 and {LocalCluster.MaxNodes}");
         LocalCluster.CheckFolder(folder, options.IntOf(nodes));
+        var workerUrl = options.Has(connect) || options.Has(connectListener) ? options.Required(connectListener) : null;
         var isOnAllAddresses = options.Required(host) is "0.0.0.0" or "::" or "[::]";
         if (options.IntOf(nodes) > 1)
         {
@@ -108,7 +109,16 @@ internal sealed class StartVerb : Verb
                 throw new VerbException("--nodes does not read KAFKA_ variables: pass the settings with --override, or run one node per container");
             var shared = new Dictionary<string, string>(StringComparer.Ordinal);
             Overrides.Apply(shared, set);
-            return await new LocalCluster(context, options.Required(host), options.IntOf(port), folder, options.IntOf(nodes), shared, consoleUrl).RunAsync();
+            return await new LocalCluster(
+                context,
+                options.Required(host),
+                options.IntOf(port),
+                folder,
+                options.IntOf(nodes),
+                shared,
+                consoleUrl,
+                workerUrl
+            ).RunAsync();
         }
         if (options.Has(connect))
             ManagedRuntime.ExecIfNeeded(ConfigValue.SplitList(options.ValueOf(pluginPath) ?? ""));
@@ -210,7 +220,7 @@ internal sealed class StartVerb : Verb
                     context,
                     consoleUrl,
                     options.Has(inContainer),
-                    () => NodeConsole.OptionsOf(context, node, access, options.Required(connectListener)) with { SchemaRegistry = registry?.Client },
+                    () => NodeConsole.OptionsOf(context, node, access, workerUrl) with { SchemaRegistry = registry?.Client },
                     clients
                 );
                 others.Add(console, () => console!.Certificates);

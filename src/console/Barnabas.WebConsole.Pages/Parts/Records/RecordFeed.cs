@@ -32,6 +32,9 @@ internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool i
 
     public bool IsSearching { get; private set; }
 
+    /// <summary>Whether the topic was deleted and created again during this search.</summary>
+    public bool IsRecreated { get; private set; }
+
     public bool IsLive { get; private set; }
 
     /// <summary>Whether the first page was searched to its end.</summary>
@@ -72,13 +75,25 @@ internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool i
         _stop.Dispose();
     }
 
+    // The server has then ignored the tokens, so the result is a first page.
+    private bool DiscardIfRecreated(FoundRecords? found)
+    {
+        if (found is null || Status.TopicId is null || found.TopicId == Status.TopicId)
+            return false;
+        List.Clear();
+        (_ends, Status, IsRecreated) = (null, new([], 0, 0, null), true);
+        return true;
+    }
+
     private async Task LoadPageAsync(CancellationToken stop)
     {
         var earlier = IsComplete ? Status : null;
         List.BeginPage();
-        await foreach (var (found, failure) in api.SearchAsync(path, new(List.Next, null), stop))
+        await foreach (var (found, failure) in api.SearchAsync(path, new(List.Next, null, Status.TopicId), stop))
         {
             Failure = failure;
+            if (DiscardIfRecreated(found))
+                earlier = null;
             if (found is not null)
             {
                 List.Append(found);
@@ -100,12 +115,14 @@ internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool i
 
     private async Task PollAsync(CancellationToken stop)
     {
-        var (found, failure) = await api.SendAsync("POST", path, new(null, _ends), RecordsJson.Default.SearchBounds, ConsoleJson.Default.FoundRecords, stop);
+        var bounds = new SearchBounds(null, _ends, Status.TopicId);
+        var (found, failure) = await api.SendAsync("POST", path, bounds, RecordsJson.Default.SearchBounds, ConsoleJson.Default.FoundRecords, stop);
         stop.ThrowIfCancellationRequested();
+        var isRecreated = DiscardIfRecreated(found);
         var isIdle = found is null || (found.Total == 0 && found.Unstable == Status.Unstable && found.Unavailable.SequenceEqual(Status.Unavailable));
         _ends = found?.Ends ?? _ends;
         _isTopicBusy = found?.Total > RecordList.PageSize;
-        if (isIdle && failure == Failure)
+        if (isIdle && !isRecreated && failure == Failure)
             return;
         Failure = failure;
         if (found is not null)

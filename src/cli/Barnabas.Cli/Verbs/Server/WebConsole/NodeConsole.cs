@@ -68,13 +68,13 @@ internal sealed class NodeConsole : IAsyncDisposable
     /// <param name="context">The process.</param>
     /// <param name="node">The node.</param>
     /// <param name="access">The listener and the credentials that the console may use.</param>
-    /// <param name="connect">The URL of the Kafka Connect REST API.</param>
-    public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, NodeConsoleAccess access, string connect) =>
+    /// <param name="connect">The URL of the Kafka Connect REST API, or null if there is no worker.</param>
+    public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, NodeConsoleAccess access, string? connect) =>
         new()
         {
             Pages = ConsolePages.FolderOf(context),
             Properties = ClientPropertiesOf(node, access),
-            Connect = new Uri(connect.TrimEnd('/') + "/"),
+            Connect = connect is null ? null : new Uri(connect.TrimEnd('/') + "/"),
             LockedRecords = access.MayReadNodeState ? node.CountLockedRecords : null,
             RejectedRequests = access.MayReadNodeState ? node.Core.RejectedRequests.Recent : null,
         };
