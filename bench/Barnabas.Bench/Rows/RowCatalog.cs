@@ -88,6 +88,7 @@ internal static class RowCatalog
         yield return new SinkBacklogRow("zstd", recordsPerBatch: 1, comparesWithKafka: true);
         foreach (var (codec, recordsPerBatch) in ((string, int)[])[("gzip", 1), ("lz4", 1), ("zstd", 200), ("gzip", 200), ("lz4", 200)])
             yield return new SinkBacklogRow(codec, recordsPerBatch, comparesWithKafka: false);
+        yield return new ConsoleSearchRow();
         yield return new SqlWindowRow();
         yield return new SqlQueryRow();
         foreach (var codec in (string[])["none", "lz4"])
