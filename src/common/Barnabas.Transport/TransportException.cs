@@ -21,4 +21,7 @@ public sealed class TransportException : IOException
 
     /// <summary>Whether the TLS handshake failed.</summary>
     internal bool IsTlsHandshake { get; init; }
+
+    /// <summary>Set if a server has rejected the peer's TLS handshake.</summary>
+    internal Server.LoginFailure? Login { get; init; }
 }

@@ -39,6 +39,7 @@ internal static class Localizer
         kind switch
         {
             FlowKind.Producer => Of("producer"),
+            FlowKind.Unidentified => Of("unidentified"),
             FlowKind.Source => Of("source"),
             FlowKind.Sink => Of("sink"),
             FlowKind.Topic => Of("Topic"),

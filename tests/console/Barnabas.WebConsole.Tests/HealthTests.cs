@@ -2,6 +2,7 @@ using System.Text.Json;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Producer;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Acls;
 using Barnabas.Testing;
 using Barnabas.WebConsole.Contracts;
 
@@ -67,6 +68,21 @@ public sealed class HealthTests
     }
 
     [Fact]
+    public async Task The_diagram_names_each_producer_whether_or_not_it_is_idempotent()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        await using var console = await StandaloneConsole.StartAsync(cluster.BootstrapServers, ConsoleAddress.Default);
+        var options = new ProducerOptions { BootstrapServers = cluster.BootstrapServers.Split(',') };
+        await using var slow = new Producer<string, string>(options with { ClientId = "slow" });
+        await using var flood = new Producer<string, string>(options with { ClientId = "flood", EnableIdempotence = false });
+        await slow.ProduceAsync(new("orders", "key", "value"));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ => await flood.ProduceAsync(new("orders", "key", "value"))));
+        var flow = await console.WaitForAsync("flow", ConsoleJson.Default.Flow, drawn => drawn.Clients.Count == 2);
+        Assert.Equal(["flood", "slow"], flow.Places.Where(place => place.Kind == FlowKind.Producer).Select(place => place.Name));
+        Assert.True(flow.Clients[0] is { Principal: "User:ANONYMOUS", Address: not null } && flow.Clients[0].PerSecond > 10 * flow.Clients[1].PerSecond);
+    }
+
+    [Fact]
     public async Task Data_is_marked_stale_while_the_broker_is_stalled()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1);
@@ -95,6 +111,23 @@ public sealed class HealthTests
 
         async Task<bool> HasProblemAsync(ProblemKind kind) =>
             (await console.SendAsync(admin, "GET", "/api/cluster")).Text.Contains($"{kind}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_is_told_of_hidden_offsets_and_of_the_permission_that_a_write_needs()
+    {
+        await using var console = await SecuredConsole.StartAsync();
+        await console.AllowAsync("alice", AclOperation.Describe, ResourceType.Group, "billing");
+        var alice = await console.SignInAsync("alice");
+        var group = (await console.SendAsync(alice, "GET", "/api/groups/billing")).Text;
+        Assert.True(JsonSerializer.Deserialize(group, ConsoleJson.Default.GroupDetail)!.MayHideOffsets);
+        var diagnosis = (await console.SendAsync(alice, "GET", "/api/groups/billing/diagnosis")).Text;
+        Assert.Equal("not-authorized", JsonSerializer.Deserialize(diagnosis, ConsoleJson.Default.DiagnosisReport)!.Unread[0].Code);
+        Assert.DoesNotMatch("orders|no committed offsets", diagnosis);
+
+        await console.AllowAsync("alice", AclOperation.Describe, ResourceType.Topic, "orders");
+        var (status, text) = await console.SendAsync(alice, "POST", "/api/topics/orders/records", new { value = "a", form = "Text" });
+        Assert.Equal((403, true), (status, text.Contains("You lack Write on the topic", StringComparison.Ordinal)));
     }
 
     [Fact]

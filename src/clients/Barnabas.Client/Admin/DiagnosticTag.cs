@@ -37,7 +37,7 @@ internal static class DiagnosticTag
         }
         catch (Exception error) when (error is IOException or FormatException)
         {
-            throw new KafkaException(ErrorCode.UnknownServerError, $"Tagged field {tag} of the response is malformed.", error);
+            throw new KafkaException(ErrorCode.UnknownServerError, $"Tagged field {tag} is malformed.", error);
         }
     }
 

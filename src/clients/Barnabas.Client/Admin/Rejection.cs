@@ -11,12 +11,18 @@ internal enum RejectionKind : byte
 
     /// <summary>The authorizer denied an operation of a producer or consumer.</summary>
     Denial = 2,
+
+    /// <summary>A SASL login or a TLS handshake failed.</summary>
+    Login = 3,
+
+    /// <summary>The client's <c>security.protocol</c> is not that of the listener.</summary>
+    ProtocolMismatch = 4,
 }
 
-/// <summary>A request that a broker rejected recently. A DescribeCluster response has them in its <see cref="DiagnosticTag"/>.</summary>
+/// <summary>A request that a broker rejected recently.</summary>
 /// <param name="Kind">The kind of request.</param>
-/// <param name="Type">The type of the resource: a topic or a group.</param>
-/// <param name="Name">The name of the resource.</param>
+/// <param name="Type">The type of the resource: a topic, a group, or the cluster for a connection.</param>
+/// <param name="Name">The name of the topic, group or listener.</param>
 /// <param name="Error">The error code of the response.</param>
 /// <param name="Client">The client ID, principal and address.</param>
 /// <param name="Detail">The error message or, for a denial, the operation.</param>
@@ -33,32 +39,30 @@ internal sealed record Rejection(
     long AgeMs = 0
 )
 {
-    public static List<RawTaggedField> ToTags(IReadOnlyList<Rejection> rejections) => DiagnosticTag.Write(writer => writer.WriteList(rejections, one =>
-            {
-                writer.Write((byte)one.Kind);
-                writer.Write((sbyte)one.Type);
-                writer.Write(one.Name);
-                writer.Write((short)one.Error);
-                writer.Write(one.Client);
-                writer.Write(one.Detail);
-                writer.Write(one.Remedy);
-                writer.Write(one.AgeMs);
-            }));
+    /// <summary>Replaces the text that identifies a client of another principal.</summary>
+    public const string Hidden = "(hidden without Alter on the cluster)";
 
-    /// <returns>Null if the broker does not report rejections, or the principal lacks Describe on the cluster.</returns>
-    public static List<Rejection>? FromTags(List<RawTaggedField>? fields) =>
-        DiagnosticTag.Read(fields, reader =>
-            reader.ReadList(() =>
-                new Rejection(
-                    (RejectionKind)reader.ReadByte(),
-                    (ResourceType)reader.ReadSByte(),
-                    reader.ReadString(),
-                    (ErrorCode)reader.ReadInt16(),
-                    reader.ReadString(),
-                    reader.ReadString(),
-                    reader.ReadString(),
-                    reader.ReadInt64()
-                )
-            )
+    public static Rejection Read(BinaryReader reader) =>
+        new(
+            (RejectionKind)reader.ReadByte(),
+            (ResourceType)reader.ReadSByte(),
+            reader.ReadString(),
+            (ErrorCode)reader.ReadInt16(),
+            reader.ReadString(),
+            reader.ReadString(),
+            reader.ReadString(),
+            reader.ReadInt64()
         );
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write((byte)Kind);
+        writer.Write((sbyte)Type);
+        writer.Write(Name);
+        writer.Write((short)Error);
+        writer.Write(Client);
+        writer.Write(Detail);
+        writer.Write(Remedy);
+        writer.Write(AgeMs);
+    }
 }

@@ -27,6 +27,9 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
 
     public static IReadOnlyList<Cause> All => Declared;
 
+    /// <summary>Whether this gap is something that could not be read. Such gaps lead a report, because they qualify all its findings.</summary>
+    public bool IsUnread { get; private init; }
+
     public static readonly Cause TopicMissing = Fault(
         "topic-missing",
         "Topic {topic} does not exist.",
@@ -83,10 +86,29 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
             + Remains
     );
 
+    public static readonly Cause LoginFailed = Note(
+        "login-failed",
+        "A login from {address} on listener {listener} failed {seconds} s ago: {detail}.",
+        "If that is this application, correct its user name, password, sasl.mechanism or certificates. A client names no group or topic before its login."
+    );
+
+    public static readonly Cause ProtocolMismatch = Note(
+        "protocol-mismatch",
+        "Listener {listener} rejected a connection from {address}, {seconds} s ago: {detail}.",
+        "If that is this application, set its security.protocol to that of the listener, or use the port of another listener."
+    );
+
     public static readonly Cause PermissionMissing = Note(
         "permission-missing",
         "The principal of this diagnosis lacks {operation} on {resource} {name}.",
         "If the application uses the same principal and should have access, add an ACL for this operation with kafka-acls.sh."
+    );
+
+    public static readonly Cause NoController = Fault(
+        "no-controller",
+        "No active controller responds, and neither do these brokers: {brokers}. Without a controller, no replica replaces a failed one, so writes that "
+            + "need it fail.",
+        "Start a majority of the controllers, and these brokers. Until then, the leaders and in-sync replicas that the cluster reports may be stale."
     );
 
     public static readonly Cause PartitionOffline = Fault(
@@ -176,10 +198,22 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
             + " A re-created topic has no committed offsets."
     );
 
+    public static readonly Cause NoMembersLagUnknown = Note(
+        "no-members-lag-unknown",
+        "Group {group} has no members. Its lag is unknown, because some offsets could not be read.",
+        "Start the consumer. If it is running, check its log."
+    );
+
+    public static readonly Cause LeftWithoutCommit = Note(
+        "left-without-commit",
+        "Client {client} joined group {group} {seconds} s ago, and has left without committing an offset.",
+        "Poll in a loop: the first poll often only joins the group, and returns no record. If the consumer did receive records, check that it commits."
+    );
+
     public static readonly Cause GroupWithoutOffsets = Note(
         "group-without-offsets",
-        "Group {group} has no members and no committed offsets, so its position is unknown. Offsets are deleted with their topic, even if it is "
-            + "re-created, and they can expire after offsets.retention.minutes.",
+        "Group {group} has no members, and no committed offsets for a topic that this principal may describe. Its position is unknown. Offsets "
+            + "are deleted with their topic, even if it is re-created, and they can expire after offsets.retention.minutes.",
         LatestSkips + " Before you start one, see " + Procedures.ReadAgain
     );
 
@@ -217,6 +251,20 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
             + "{records}), or started after some or all of them, as a new group does with Kafka's default. The offsets do not show which.",
         "Check in the application whether the records arrived. A record is also missing if its send failed in the producer, or, for a read_committed "
             + "consumer, if its transaction was aborted. A reset recovers neither, so check the producer's log first. For records that the group skipped, see "
+            + Procedures.ReadAgain
+    );
+
+    public static readonly Cause StartedAtLatest = Note(
+        "started-at-latest",
+        "Client {client} of group {group} had no committed offset {seconds} s ago, and started at the end of {topic}. It skipped the existing records.",
+        "That is the effect of auto.offset.reset=latest, Kafka's default. Set it to earliest for new groups. For the skipped records, see "
+            + Procedures.ReadAgain
+    );
+
+    public static readonly Cause ResumedAtEnd = Note(
+        "resumed-at-end",
+        "Client {client} of group {group} resumed {seconds} s ago at the offsets that an earlier run had committed. They are at the end of {topic}.",
+        "It receives only new records, because auto.offset.reset does not apply to a group with committed offsets. For older records, see "
             + Procedures.ReadAgain
     );
 
@@ -286,6 +334,12 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
         "idle-members",
         "Group {group} has {members} members for {count} partitions, and these receive nothing: {idle}.",
         "A group gives each partition to one member, and the others stand by. For consumers that each need every record, see " + Procedures.SeparateGroups
+    );
+
+    public static readonly Cause MemberWithoutRecords = Note(
+        "member-without-records",
+        "Member {member} of group {group} has only partitions that never had a record: {partitions}. The other members receive all records.",
+        "Records with the same key go to one partition, and one member reads it. For consumers that each need every record, see " + Procedures.SeparateGroups
     );
 
     public static readonly Cause DifferentSubscriptions = Note(
@@ -406,16 +460,22 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
         "Check that the source has new data that matches the connector's filters. A source resumes at its stored offset, and does not read old data again."
     );
 
-    public static readonly Cause NotAuthorized = Gap(
+    public static readonly Cause BrokersUnreachable = Unread(
+        "brokers-unreachable",
+        "These brokers do not respond to this client, so their partitions, groups and rejected requests are unknown: {brokers}.",
+        "Check that they are running, their advertised.listeners, and the network from this machine."
+    );
+
+    public static readonly Cause NotAuthorized = Unread(
         "not-authorized",
         "The principal of this diagnosis may not describe {part}.",
         "If the application uses the same principal, that is a cause: a consumer needs Read on its group and its topics. Otherwise, repeat this with "
             + "a principal that has Describe on them."
     );
 
-    public static readonly Cause Unreadable = Gap("unreadable", "Failed to read {part}: {detail}", "Run barnabas cluster health, and then repeat this.");
+    public static readonly Cause Unreadable = Unread("unreadable", "Failed to read {part}: {detail}", "Run barnabas cluster health, and then repeat this.");
 
-    public static readonly Cause RejectionsUnknown = Gap(
+    public static readonly Cause RejectionsUnknown = Unread(
         "rejections-unknown",
         "Rejected writes and denied operations of other clients are unknown. Only Barnabas brokers report them, to a principal with Describe on the cluster.",
         "Check the logs of the clients and the brokers. To test a client's permissions, repeat this with its credentials."
@@ -460,13 +520,13 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
         "Describe it with the tool for its type, such as kafka-streams-groups.sh."
     );
 
-    public static readonly Cause CountsUnknown = Gap(
+    public static readonly Cause CountsUnknown = Unread(
         "counts-unknown",
         "The worker reports no record counts for {connector}, so buffered and skipped records are unknown. Only Barnabas workers report them.",
         "Check the worker's log and metrics."
     );
 
-    public static readonly Cause OtherCluster = Gap(
+    public static readonly Cause OtherCluster = Unread(
         "other-cluster",
         "Connector {connector} may read from another Kafka cluster, so its group and topics were not examined.",
         "Run barnabas explain group {group} with the brokers of that cluster."
@@ -496,6 +556,8 @@ internal sealed record Cause(string Code, CauseKind Kind, string Problem, string
     private static Cause Note(string code, string problem, string remedy) => Declare(new(code, CauseKind.Note, problem, remedy));
 
     private static Cause Gap(string code, string problem, string remedy) => Declare(new(code, CauseKind.Gap, problem, remedy));
+
+    private static Cause Unread(string code, string problem, string remedy) => Declare(new(code, CauseKind.Gap, problem, remedy) { IsUnread = true });
 
     private static Cause Declare(Cause cause)
     {

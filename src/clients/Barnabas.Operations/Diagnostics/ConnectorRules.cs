@@ -7,6 +7,7 @@ internal static class ConnectorRules
     private static readonly Cause[] GroupObservations =
     [
         Cause.NoMembers,
+        Cause.NoMembersLagUnknown,
         Cause.GroupWithoutOffsets,
         Cause.OffsetsMissing,
         Cause.LagUnconfirmed,

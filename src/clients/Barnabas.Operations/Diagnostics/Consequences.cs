@@ -17,7 +17,15 @@ internal static class Consequences
         Cause.PendingOffsets,
     ];
 
-    private static readonly Cause[] SufficientNotes = [Cause.PermissionMissing, Cause.StuckMember, Cause.OffsetsMissing];
+    private static readonly Cause[] SufficientNotes =
+    [
+        Cause.PermissionMissing,
+        Cause.StuckMember,
+        Cause.OffsetsMissing,
+        Cause.IdleMembers,
+        Cause.MemberWithoutRecords,
+        Cause.BrokersUnreachable,
+    ];
 
     public static IEnumerable<Explanation> Remove(List<Explanation> all)
     {
@@ -26,18 +34,25 @@ internal static class Consequences
     }
 
     private static bool IsRemovable(Cause cause) =>
-        Generic.Contains(cause) || OfBlockedReads.Contains(cause) || cause == Cause.GroupMissing || cause == Cause.NoMembers || cause == Cause.StuckMember;
+        Generic.Contains(cause)
+        || OfBlockedReads.Contains(cause)
+        || cause == Cause.GroupMissing
+        || cause == Cause.GroupWithoutOffsets
+        || cause == Cause.NoMembers
+        || cause == Cause.StuckMember;
 
     private static bool Explains(Explanation proven, Cause observation)
     {
+        if (proven.Cause == Cause.IdleMembers || proven.Cause == Cause.MemberWithoutRecords)
+            return observation == Cause.StartedAtEnd;
         // Starting a consumer whose offset is outside the log would skip records.
         if (observation == Cause.NoMembers)
             return proven.Cause == Cause.OffsetBeforeStart || proven.Cause == Cause.OffsetAfterEnd;
         if (observation == Cause.StuckMember)
             return proven.Cause == Cause.PendingOffsets;
         var deniesReads = IsPermission(proven) && proven.Evidence["operation"] is "Read" or "Describe";
-        if (observation == Cause.GroupMissing)
-            return proven.Cause == Cause.JoinRejected || (deniesReads && NameOf(proven, "group") is not null);
+        if (observation == Cause.GroupMissing || observation == Cause.GroupWithoutOffsets)
+            return proven.Cause == Cause.JoinRejected || deniesReads || (observation == Cause.GroupMissing && proven.Cause == Cause.TopicMissing);
         return Generic.Contains(observation)
             || deniesReads
             || proven.Cause == Cause.UnassignedTopic

@@ -12,14 +12,21 @@ internal static class Diagnoser
         var topics = snapshot.Topics.ToDictionary(topic => topic.Name);
         List<Explanation> all =
         [
+            .. ExplainReach(snapshot),
+            .. snapshot.Failures.Where(failure => !failure.IsBrokerUnreachable).Select(failure => Explain(snapshot, failure)),
             .. ConnectorRules.Explain(snapshot),
             .. RejectionRules.Explain(snapshot),
             .. snapshot.Topics.SelectMany(topic => TopicRules.Explain(snapshot, topic)),
             .. TransactionRules.Explain(snapshot),
             .. snapshot.Groups.SelectMany(group => ExplainGroup(snapshot, group, [.. TopicsOf(snapshot, group, topics)])),
-            .. snapshot.Failures.Select(failure => Explain(snapshot, failure)),
         ];
-        all = [.. Consequences.Remove([.. ConnectorRules.RemoveConsequences(snapshot, all)]).DistinctBy(explanation => explanation.Problem)];
+        all =
+        [
+            .. Consequences
+                .Remove([.. ConnectorRules.RemoveConsequences(snapshot, all)])
+                .Select(one => StartRules.Refine(snapshot, one))
+                .DistinctBy(explanation => explanation.Problem),
+        ];
         var byCause = all.GroupBy(explanation => explanation.Cause).OrderBy(same => same.Key.Kind).ToList();
         var shown = byCause.SelectMany(same => same.Take(MaxPerCause)).ToLookup(explanation => explanation.Cause.Kind == CauseKind.Gap);
         List<Explanation> gaps =
@@ -32,7 +39,18 @@ internal static class Diagnoser
         // A group or topic that makes progress raises no question about rejected requests.
         if (snapshot.Rejections is null && !all.Exists(one => one.Cause.Kind == CauseKind.Fault) && !IsFlowing(snapshot))
             gaps.Add(Cause.RejectionsUnknown.With());
-        return new([.. shown[false]], gaps, [.. OffsetsOf(snapshot)]);
+        return new([.. shown[false]], [.. gaps.OrderByDescending(gap => gap.Cause.IsUnread)], [.. OffsetsOf(snapshot)]);
+    }
+
+    private static IEnumerable<Explanation> ExplainReach(DiagnosisSnapshot snapshot)
+    {
+        var ids = snapshot.Failures.Where(failure => failure.IsBrokerUnreachable).Select(failure => failure.Broker).Distinct().Order().ToList();
+        if (ids.Count == 0)
+            yield break;
+        (string, object) brokers = ("brokers", Summaries.Of(ids));
+        yield return Cause.BrokersUnreachable.With(brokers);
+        if (snapshot.LacksController)
+            yield return Cause.NoController.With(brokers);
     }
 
     private static Explanation Omit(int count, string part) => Cause.Omitted.With(("count", count), ("part", part));
@@ -66,7 +84,8 @@ internal static class Diagnoser
         {
             { Error: ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed } =>
                 Cause.NotAuthorized.With(("part", failure.Part)),
-            { Error: ErrorCode.RequestTimedOut, Group: { } group } when snapshot.Kind is SubjectKind.Group or SubjectKind.Connector =>
+            // The consumers may be able to reach a coordinator that this client cannot.
+            { Error: ErrorCode.RequestTimedOut, Group: { } group } when !snapshot.Failures.Any(other => other.IsBrokerUnreachable) =>
                 Cause.CoordinatorUnavailable.With(("group", group), ("detail", failure.Message)),
             _ => Cause.Unreadable.With(("part", failure.Part), ("detail", failure.Message)),
         };

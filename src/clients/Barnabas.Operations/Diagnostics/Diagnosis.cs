@@ -6,7 +6,7 @@ namespace Barnabas.Operations.Diagnostics;
 
 /// <summary>The result of <see cref="Diagnoser.Diagnose"/>.</summary>
 /// <param name="Findings">The causes, with the faults first.</param>
-/// <param name="Gaps">The questions that the evidence leaves open.</param>
+/// <param name="Gaps">The questions that the evidence leaves open, starting with what could not be read.</param>
 /// <param name="Offsets">The offsets of the readable partitions.</param>
 internal sealed record Diagnosis(IReadOnlyList<Explanation> Findings, IReadOnlyList<Explanation> Gaps, IReadOnlyList<PartitionOffsets> Offsets);
 

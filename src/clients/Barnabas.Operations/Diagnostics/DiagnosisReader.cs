@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using Barnabas.Client.Admin;
-using Barnabas.Client.Networking;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Operations.Diagnostics;
 
@@ -73,9 +71,11 @@ internal sealed class DiagnosisReader(AdminClient admin, TimeProvider time, Time
         var samples = first
             .Where(group => snapshot.Kind != SubjectKind.Topic || group.Value.Topics().Contains(snapshot.Name))
             .ToDictionary(group => group.Key, group => new List<GroupState> { group.Value });
-        var names =
-            scope.Topics.Count > 0 || scope.ListsGroups ? scope.Topics : [.. first.Values.SelectMany(group => group.Topics()).Order(StringComparer.Ordinal)];
-        var topics = await logs.AddOffsetsAsync(await logs.DescribeAsync(names, readsCleanupPolicy: snapshot.IsObserved, stop), isFirst: true, stop);
+        var evidenceClient = new EvidenceClient(admin, timeout, failures.Enqueue);
+        var (names, source) =
+            scope is { Group: { } id, Topics.Count: 0 } && first.TryGetValue(id, out var state) ? (await FindTopicsAsync(id, state), id) : (scope.Topics, null);
+        var topics = await logs.AddOffsetsAsync(await logs.DescribeAsync(names, source, readsCleanupPolicy: snapshot.IsObserved, stop), isFirst: true, stop);
+        var started = time.GetTimestamp();
 
         if (snapshot.IsObserved)
             await AddPendingOffsetsAsync();
@@ -98,6 +98,7 @@ internal sealed class DiagnosisReader(AdminClient admin, TimeProvider time, Time
 
         await AddPendingOffsetsAsync();
         List<GroupHistory> groups = [.. samples.OrderBy(group => group.Key, StringComparer.Ordinal).Select(group => new GroupHistory(group.Key, group.Value))];
+        var observed = time.GetElapsedTime(started);
         if (snapshot.IsObserved)
         {
             topics = await logs.AddRecordAgesAsync(await logs.AddOffsetsAsync(topics, isFirst: false, stop), groups, time.GetUtcNow(), stop);
@@ -112,7 +113,9 @@ internal sealed class DiagnosisReader(AdminClient admin, TimeProvider time, Time
             "the transactions",
             new TransactionReader(admin, time, timeout).ReadOpenAsync([.. blocked.Select(one => one.Id)], MaxTransactions, stop)
         );
-        var rejections = await Task.WhenAll(brokers.Select(node => TryAsync($"the rejected requests of broker {node.Id}", ReadRejectionsAsync(node, stop))));
+        var evidence = await evidenceClient.ReadAsync(brokers, snapshot.Kind == SubjectKind.Topic ? [.. topics.Select(topic => topic.Name)] : [], stop);
+        var measured = snapshot is { Kind: SubjectKind.Topic, IsObserved: true } ? topics : [];
+        var lacksController = failures.Any(failure => failure.IsBrokerUnreachable) && await LacksControllerAsync(stop);
         return snapshot with
         {
             NowMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -120,9 +123,23 @@ internal sealed class DiagnosisReader(AdminClient admin, TimeProvider time, Time
             Groups = groups,
             OmittedGroups = Math.Max(0, listed.Count - MaxGroups),
             Transactions = transactions ?? [],
-            Rejections = Array.TrueForAll(rejections, list => list is null) ? null : [.. rejections.SelectMany(list => list ?? [])],
+            Rejections = Array.TrueForAll(evidence, one => one is null) ? null : [.. evidence.SelectMany(one => one?.Rejections ?? [])],
+            Consumers = [.. evidence.SelectMany(one => one?.Consumers ?? [])],
+            Traffic = EvidenceClient.TrafficOf(evidence, measured.Select(topic => (topic.Name, topic.Produced / observed.TotalSeconds))),
+            IsTrafficComplete = EvidenceClient.IsTrafficComplete(evidence),
+            LacksController = lacksController,
             Failures = [.. failures],
         };
+
+        async Task<IReadOnlyList<string>> FindTopicsAsync(string group, GroupState described)
+        {
+            if (described.HasHiddenOffsets == true)
+                failures.Enqueue(ReadFailure.OfHiddenTopics(group));
+            // Some clients do not join until their topic exists, so only the brokers know which one they have asked for.
+            var reports = described.Members.Any(member => member.Assignment.Count > 0) ? [] : await evidenceClient.ReadAsync(brokers, [], stop);
+            var missed = StartRules.TopicsOf([.. reports.SelectMany(one => one?.Consumers ?? [])], group, ConsumerStep.MissedTopic);
+            return [.. described.Topics().Union(missed).Order(StringComparer.Ordinal)];
+        }
 
         async Task AddPendingOffsetsAsync()
         {
@@ -148,18 +165,19 @@ internal sealed class DiagnosisReader(AdminClient admin, TimeProvider time, Time
         }
     }
 
-    private Task<List<Rejection>?> ReadRejectionsAsync(Node node, CancellationToken stop) =>
-        new Retrier(admin.Cluster).RunAsync(
-            "describeCluster",
-            timeout,
-            async token =>
-            {
-                var connection = await admin.Cluster.ConnectAsync(node, ConnectionRole.Regular, token);
-                var response = await connection.SendAsync(new DescribeClusterRequest { UnknownTaggedFields = DiagnosticTag.Request() }, token);
-                return Rejection.FromTags(response.UnknownTaggedFields);
-            },
-            stop
-        );
+    // Without a controller, nothing fences a failed broker, so the metadata still shows it as a leader and in sync. Any response proves that there is one.
+    private async Task<bool> LacksControllerAsync(CancellationToken stop)
+    {
+        try
+        {
+            await admin.DescribeMetadataQuorumAsync(timeout, stop);
+            return false;
+        }
+        catch (KafkaException error)
+        {
+            return error.ErrorCode == ErrorCode.RequestTimedOut;
+        }
+    }
 
     /// <summary>The group and topics to read. A group without topics stands for the topics that it reads.</summary>
     private sealed record Scope(string? Group, IReadOnlyList<string> Topics)

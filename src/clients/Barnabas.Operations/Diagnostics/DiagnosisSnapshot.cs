@@ -33,6 +33,18 @@ internal sealed record DiagnosisSnapshot(SubjectKind Kind, string Name)
     /// <summary>The brokers' recent rejections, or null if no broker reports them.</summary>
     public IReadOnlyList<Rejection>? Rejections { get; init; } = [];
 
+    /// <summary>The steps with which consumers have started, as far as the brokers report them.</summary>
+    public IReadOnlyList<ConsumerEvent> Consumers { get; init; } = [];
+
+    /// <summary>The busiest clients of the subject, if it is a topic.</summary>
+    public IReadOnlyList<ClientTraffic> Traffic { get; init; } = [];
+
+    /// <summary>Whether the brokers have counted all traffic of the subject.</summary>
+    public bool IsTrafficComplete { get; init; } = true;
+
+    /// <summary>Whether no active controller responded. That is checked only if a broker is unreachable.</summary>
+    public bool LacksController { get; init; }
+
     /// <summary>The connector at the end of the window, or null if it does not exist.</summary>
     public ConnectorState? Connector { get; init; }
 
@@ -53,6 +65,14 @@ internal sealed record ReadFailure(string Part, ErrorCode Error, string Message)
 {
     /// <summary>The group, if the lookup of its coordinator or a request to it has failed.</summary>
     public string? Group { get; init; }
+
+    /// <summary>The broker, if the request was for a specific one.</summary>
+    public int? Broker { get; init; }
+
+    public bool IsBrokerUnreachable => Broker is not null && Error is ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable;
+
+    /// <summary>The failure for the topics of a group that the principal may not describe. It does not reveal their names.</summary>
+    public static ReadFailure OfHiddenTopics(string group) => new($"some topics of group {group}", ErrorCode.TopicAuthorizationFailed, "");
 }
 
 /// <summary>A topic. It has no partitions if it does not exist.</summary>
@@ -119,6 +139,9 @@ internal sealed record GroupHistory(string Id, IReadOnlyList<GroupState> Samples
 internal sealed record GroupState(string State, IReadOnlyList<MemberState> Members)
 {
     public IReadOnlyDictionary<TopicPartition, long> Offsets { get; init; } = ReadOnlyDictionary<TopicPartition, long>.Empty;
+
+    /// <summary>Whether ACLs hide some topics' offsets from the reader's principal, or null if the coordinator does not report that.</summary>
+    public bool? HasHiddenOffsets { get; init; }
 
     /// <summary>The partitions whose offsets are in an open transaction, or null if unknown. Only the first and last samples have them.</summary>
     public IReadOnlySet<TopicPartition>? PendingOffsets { get; init; }

@@ -128,7 +128,18 @@ internal sealed class GroupReader(ClusterClient cluster, TimeSpan timeout, Actio
     )
     {
         var version = connection.Versions.Choose(ApiKey.OffsetFetch, BatchedOffsetFetch, OffsetFetchByName);
-        return (await connection.SendAsync(new OffsetFetchRequest { Groups = groups, RequireStable = true }, version, stop)).Groups;
+        return (
+            await connection.SendAsync(
+                new OffsetFetchRequest
+                {
+                    Groups = groups,
+                    RequireStable = true,
+                    UnknownTaggedFields = DiagnosticTag.Request(),
+                },
+                version,
+                stop
+            )
+        ).Groups;
     }
 
     // A broker keeps a denied FindCoordinator as a consumer's denial, which the next diagnosis would report. Any broker authorizes DescribeGroups.
@@ -171,7 +182,7 @@ internal sealed class GroupReader(ClusterClient cluster, TimeSpan timeout, Actio
         }
         catch (KafkaException error)
         {
-            onFailure(new($"the groups of broker {node.Id}", error.ErrorCode, error.Message));
+            onFailure(new($"the groups of broker {node.Id}", error.ErrorCode, error.Message) { Broker = node.Id });
             return [];
         }
     }
@@ -232,7 +243,11 @@ internal sealed class GroupReader(ClusterClient cluster, TimeSpan timeout, Actio
                 states[group.GroupId] = group.ErrorCode == ErrorCode.None ? new(ToState(group)) : new(group.ErrorCode.ToException(group.ErrorMessage));
         }
 
-        var fetch = new OffsetFetchRequest { Groups = ids.ConvertAll(id => new OffsetFetchRequest.OffsetFetchRequestGroup { GroupId = id, Topics = null }) };
+        var fetch = new OffsetFetchRequest
+        {
+            Groups = ids.ConvertAll(id => new OffsetFetchRequest.OffsetFetchRequestGroup { GroupId = id, Topics = null }),
+            UnknownTaggedFields = DiagnosticTag.Request(),
+        };
         var fetched = await connection.SendAsync(fetch, connection.Versions.Choose(ApiKey.OffsetFetch, BatchedOffsetFetch, OffsetFetchByName), stop);
         var offsets = fetched.Groups.ToLookup(group => group.GroupId);
         return groups.ConvertAll(group =>
@@ -257,7 +272,8 @@ internal sealed class GroupReader(ClusterClient cluster, TimeSpan timeout, Actio
             foreach (var partition in topic.Partitions.Where(partition => partition.CommittedOffset >= 0))
                 offsets[new(topic.Name, partition.PartitionIndex)] = partition.CommittedOffset;
         }
-        return new(state with { Offsets = offsets });
+        var hidden = DiagnosticTag.Read(fetched.UnknownTaggedFields, reader => reader.ReadBytes(1));
+        return new(state with { Offsets = offsets, HasHiddenOffsets = hidden is [var flag] ? flag != 0 : null });
     }
 
     private static GroupState ToState(ConsumerGroupDescribeResponse.DescribedGroup group) =>

@@ -11,7 +11,11 @@ namespace Barnabas.Operations.Diagnostics;
 internal sealed class LogReader(AdminClient admin, TimeSpan timeout, Action<ReadFailure> onFailure)
 {
     /// <summary>Describes topics, without their offsets. A topic that cannot be described is reported as a failure, and is missing from the result.</summary>
-    public async Task<List<TopicFacts>> DescribeAsync(IReadOnlyCollection<string> names, bool readsCleanupPolicy, CancellationToken stop)
+    /// <param name="names">The topics.</param>
+    /// <param name="group">The group whose description has revealed the names, or null if the user has given them.</param>
+    /// <param name="readsCleanupPolicy">Whether <see cref="TopicFacts.IsCompacted"/> is needed.</param>
+    /// <param name="stop">Cancels the reading.</param>
+    public async Task<List<TopicFacts>> DescribeAsync(IReadOnlyCollection<string> names, string? group, bool readsCleanupPolicy, CancellationToken stop)
     {
         var topics = new List<TopicFacts>();
         foreach (var (name, outcome) in await admin.DescribeTopicsAsync(names, includeAuthorizedOperations: true, timeout: timeout, cancellationToken: stop))
@@ -22,6 +26,8 @@ internal sealed class LogReader(AdminClient admin, TimeSpan timeout, Action<Read
                 );
             else if (outcome.Error.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
                 topics.Add(new(name, []));
+            else if (group is not null && outcome.Error.ErrorCode == ErrorCode.TopicAuthorizationFailed)
+                onFailure(ReadFailure.OfHiddenTopics(group));
             else
                 onFailure(new($"topic {name}", outcome.Error.ErrorCode, outcome.Error.Message));
         }
@@ -75,11 +81,11 @@ internal sealed class LogReader(AdminClient admin, TimeSpan timeout, Action<Read
     /// <exception cref="KafkaException">The topics cannot be listed.</exception>
     public async Task<List<TopicFacts>> AddSimilarNamesAsync(List<TopicFacts> topics, CancellationToken stop)
     {
-        if (topics.Count == 0 || !topics.TrueForAll(topic => topic.IsUnused))
+        if (topics.Count == 0 || !(topics.TrueForAll(topic => topic.IsUnused) || topics.Exists(topic => topic.Partitions.Count == 0)))
             return topics;
         var others = (await admin.ListTopicsAsync(timeout: timeout, cancellationToken: stop))
             .Select(listing => listing.Name)
-            .Except(topics.Select(topic => topic.Name))
+            .Except(topics.Where(topic => topic.IsUnused).Select(topic => topic.Name))
             .ToList();
         return topics.ConvertAll(topic => topic with { SimilarName = others.Find(other => IsSimilar(topic.Name, other)) });
     }

@@ -39,14 +39,16 @@ internal static class MembershipRules
             yield return Cause.DifferentSubscriptions.With(
                 name,
                 ("member", one),
-                ("topics", SubscriptionOf(one)),
+                ("topics", SubscriptionOf(one, topics)),
                 ("otherMember", other),
-                ("otherTopics", SubscriptionOf(other))
+                ("otherTopics", SubscriptionOf(other, topics))
             );
         else if (members.Where(member => ApplicationOf(member) is not null).DistinctBy(ApplicationOf).ToList() is { Count: > 1 } applications)
             yield return Cause.DifferentApplications.With(name, ("clients", Summaries.Of(applications.Select(member => member.ClientId))));
         else if (members.Count(member => member.ClientId == "console-consumer") is > 1 and var consoles)
             yield return Cause.SharedConsoleGroup.With(name, ("members", consoles));
+        else if (FindMemberWithoutRecords(members, topics) is { } starved)
+            yield return Cause.MemberWithoutRecords.With(name, ("member", starved), ("partitions", Summaries.Of(starved.Assignment)));
 
         // A cooperative rebalance leaves a new member without partitions for a moment.
         var wasIdle = group.First.Members.Where(member => member.Assignment.Count == 0).Select(member => member.Id).ToHashSet();
@@ -123,8 +125,24 @@ internal static class MembershipRules
     private static IEnumerable<string> UnassignedOf(GroupState sample) =>
         sample.Members.SelectMany(member => member.Topics).Except(sample.Members.SelectMany(member => member.Assignment).Select(one => one.Topic));
 
-    private static string SubscriptionOf(MemberState member) =>
-        Summaries.Of(member.Topics.Append(member.Pattern).Where(name => name.Length > 0).DefaultIfEmpty("no topic"));
+    private static MemberState? FindMemberWithoutRecords(IReadOnlyList<MemberState> members, List<TopicFacts> topics)
+    {
+        var unused = topics.SelectMany(topic => topic.Partitions).Where(one => one.Latest is { End: 0 }).Select(one => one.Id).ToHashSet();
+        return members.Count > 1 && topics.Exists(topic => topic.Retained > 0)
+            ? members.FirstOrDefault(member => member.Assignment.Count > 0 && member.Assignment.All(unused.Contains))
+            : null;
+    }
+
+    // A group's description also names topics that the principal may not describe.
+    private static string SubscriptionOf(MemberState member, List<TopicFacts> described) =>
+        Summaries.Of(
+            member
+                .Topics.Select(name => described.Exists(topic => topic.Name == name) ? name : "another topic")
+                .Append(member.Pattern)
+                .Where(name => name.Length > 0)
+                .Distinct()
+                .DefaultIfEmpty("no topic")
+        );
 
     /// <summary>The first word of the client ID, which the instances of an application usually share. Null if it may be part of a random ID.</summary>
     private static string? ApplicationOf(MemberState member) =>

@@ -39,7 +39,12 @@ internal static class OffsetRules
     public static IEnumerable<Explanation> ExplainInactive(DiagnosisSnapshot snapshot, GroupHistory group, List<TopicFacts> topics)
     {
         List<Explanation> missing = [.. topics.SelectMany(ExplainMissing)];
+        var isUnread =
+            (snapshot.Kind != SubjectKind.Topic && group.Last.HasHiddenOffsets == true)
+            || topics.Exists(topic => topic is { Partitions.Count: > 0, IsComplete: false })
+            || (topics.Count == 0 && snapshot.Failures.Count > 0);
         return missing.Count > 0 ? missing
+            : isUnread ? [Cause.NoMembersLagUnknown.With(("group", group.Id))]
             : group.Last.Offsets.Count == 0 ? [Cause.GroupWithoutOffsets.With(("group", group.Id))]
             : [Cause.NoMembers.With(("group", group.Id), ("lag", topics.Sum(topic => LagOf(group, topic))))];
 

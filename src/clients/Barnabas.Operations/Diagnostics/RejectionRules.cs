@@ -18,11 +18,39 @@ internal static class RejectionRules
 
     private static bool Concerns(DiagnosisSnapshot snapshot, Rejection rejection) =>
         snapshot.Kind == SubjectKind.Cluster
-        || (
-            rejection.Type == ResourceType.Topic
-                ? snapshot.Topics.Any(topic => topic.Name == rejection.Name)
-                : snapshot.Groups.Any(group => group.Id == rejection.Name)
-        );
+        || rejection.Type switch
+        {
+            ResourceType.Cluster => LacksClient(snapshot),
+            ResourceType.Topic when rejection.Kind == RejectionKind.Denial && snapshot is { Kind: not SubjectKind.Topic, Groups: [var group] } => AffectsGroup(
+                snapshot,
+                group,
+                rejection
+            ),
+            ResourceType.Topic => snapshot.Topics.Any(topic => topic.Name == rejection.Name),
+            _ => snapshot.Groups.Any(group => group.Id == rejection.Name),
+        };
+
+    // A connection that fails names no group or topic. It may be the cause only if the subject's consumer or producer is absent.
+    private static bool LacksClient(DiagnosisSnapshot snapshot) =>
+        (snapshot.Groups.All(ProgressRules.IsInactive) && (snapshot.Groups.Count > 0 || snapshot.Topics.Count > 0))
+        || (snapshot.Topics.Count > 0 && snapshot.Topics.All(topic => snapshot.Kind == SubjectKind.Topic ? topic.Produced == 0 : topic.IsUnused));
+
+    // The denial of a topic concerns a group if one of its own consumers was denied, or if the topic has never had a record because of it.
+    private static bool AffectsGroup(DiagnosisSnapshot snapshot, GroupHistory group, Rejection denial)
+    {
+        var topic = snapshot.Topics.FirstOrDefault(one => one.Name == denial.Name);
+        if (denial.Detail == nameof(AclOperation.Write))
+            return topic is { IsUnused: true };
+        if (denial.Client == Rejection.Hidden)
+            return topic is not null && denial.Detail == nameof(AclOperation.Read) && !ProgressRules.IsInactive(group) && !ProgressRules.HasAdvanced(group);
+        var isOwn =
+            group.Last.Members.Any(member => denial.Client.StartsWith($"'{member.ClientId}' (", StringComparison.Ordinal))
+            || snapshot.Consumers.Any(one => one.Group == group.Id && one.Client == denial.Client);
+        return isOwn
+            && (
+                topic is not null || StartRules.TopicsOf(snapshot.Consumers, group.Id, ConsumerStep.DeniedTopic, ConsumerStep.ReadOffsets).Contains(denial.Name)
+            );
+    }
 
     private static Explanation? Explain(Rejection rejection)
     {
@@ -48,6 +76,8 @@ internal static class RejectionRules
                 client,
                 seconds
             ),
+            RejectionKind.Login => Cause.LoginFailed.With(("address", rejection.Client), ("listener", rejection.Name), seconds, detail),
+            RejectionKind.ProtocolMismatch => Cause.ProtocolMismatch.With(("address", rejection.Client), ("listener", rejection.Name), seconds, detail),
             _ => null,
         };
     }

@@ -28,7 +28,7 @@ internal static class ClientPathChecks
         {
             var remedy = Hints.For(probe.Cause == FailureCause.AdvertisedUnreachable ? null : probe.Cause) ?? Hints.BootstrapAddress;
             yield return working is null
-                ? new(Severity.Critical, "unreadable", $"Failed to read the cluster's state from {probe.Address}: {probe.Error}.", remedy)
+                ? Finding.Unknown(Severity.Critical, "unreadable", $"Failed to read the cluster's state from {probe.Address}: {probe.Error}.", remedy)
                 : new(Severity.Info, "bootstrap-unreachable", $"The bootstrap address {probe.Address} does not work: {probe.Error}.", remedy);
         }
 
@@ -43,10 +43,10 @@ internal static class ClientPathChecks
             );
         }
 
-        foreach (var probe in path.Advertised.Where(probe => probe.Error is not null && cluster?.IsLive(probe.Node.Id) != true))
+        foreach (var probe in path.Advertised.Where(probe => probe.Error is not null && cluster?.IsUnreachable(probe.Node.Id) != false))
         {
             var problem = $"{working!.Address} responds, but broker {probe.Node.Id} advertises {probe.Address}, which does not work: {probe.Error}.";
-            yield return new(cluster is null ? Severity.Critical : Severity.Info, "advertised-unreachable", problem, Hints.AdvertisedAddress)
+            yield return Finding.Unknown(Severity.Critical, "advertised-unreachable", problem, Hints.AdvertisedAddress) with
             {
                 Nodes = [probe.Node.Id],
             };
@@ -93,8 +93,8 @@ internal static class ClientPathChecks
 
     public static Finding? CheckLoading(ClusterState cluster) =>
         cluster.UnloadedCoordinators is not { } unloaded
-            ? new(
-                Severity.Info,
+            ? Finding.Unknown(
+                Severity.Warning,
                 "coordinators-unchecked",
                 "The group coordinators were not checked.",
                 $"Allow Describe on the group prefix {CoordinatorReader.Prefix}."

@@ -19,13 +19,16 @@ internal static class ConsumerChecks
     {
         var diagnosis = Diagnoser.Diagnose(snapshot);
         var faults = diagnosis.Findings.Where(one => one.Cause.Kind == CauseKind.Fault && !Excluded.Contains(one.Cause));
-        var gap = diagnosis.Gaps.FirstOrDefault(one =>
-            one.Cause == Cause.Unreadable || one.Cause == Cause.NotAuthorized || (snapshot.OmittedGroups > 0 && one.Cause == Cause.Omitted)
-        );
-        List<Finding> findings = [.. faults.Select(one => new Finding(Severity.Info, one.Cause.Code, one.Problem, one.Remedy))];
-        return gap is null ? findings : [.. findings, Incomplete(gap.Problem)];
+        var failed = snapshot.Failures.Count > 0 ? Incomplete(diagnosis.Gaps[0].Problem) : null;
+        var omitted = snapshot.OmittedGroups > 0 ? Incomplete($"{snapshot.OmittedGroups} groups exceed the limit.") with { Severity = Severity.Info } : null;
+        return Finding.Sort([failed ?? omitted, .. faults.Select(one => new Finding(Severity.Info, one.Cause.Code, one.Problem, one.Remedy))]);
     }
 
     public static Finding Incomplete(string reason) =>
-        new(Severity.Info, "consumers-unchecked", $"Some consumers were not checked. {reason}", "To check one group, run: barnabas explain group NAME");
+        Finding.Unknown(
+            Severity.Warning,
+            "consumers-unchecked",
+            $"Some consumers were not checked. {reason}",
+            "To check one group, run: barnabas explain group NAME"
+        );
 }

@@ -15,7 +15,12 @@ internal static class DeadLetterQueueChecks
         select waiting.Count > 0 ? Describe(same.Key.GroupId, same.Key.Reason, waiting) : Unusable(same.Key.GroupId, same.Key.Reason);
 
     public static Finding Incomplete(string reason) =>
-        new(Severity.Info, "dead-letter-queues-unchecked", $"The dead letter queues of share groups were not checked: {reason}", "Run the command again.");
+        Finding.Unknown(
+            Severity.Warning,
+            "dead-letter-queues-unchecked",
+            $"The dead letter queues of share groups were not checked: {reason}",
+            "Run the command again."
+        );
 
     private static Finding Unusable(string groupId, string reason) =>
         new(

@@ -18,9 +18,20 @@ internal enum Severity
 /// <summary>A problem and its remedy. The code is a stable identifier for scripts and translations.</summary>
 internal sealed record Finding(Severity Severity, string Code, string Problem, string Remedy)
 {
+    /// <summary>
+    /// Whether the finding is about something that could not be read. Its severity is Info only if the cluster does not support the check, or a limit applies.
+    /// </summary>
+    public bool IsUnknown { get; init; }
+
     public IReadOnlyList<int> Nodes { get; init; } = [];
 
     public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
+
+    public static Finding Unknown(Severity severity, string code, string problem, string remedy) => new(severity, code, problem, remedy) { IsUnknown = true };
+
+    /// <summary>Orders a report: first what could not be read, because the rest may follow from it, and then by severity.</summary>
+    public static List<Finding> Sort(IEnumerable<Finding?> findings) =>
+        [.. findings.OfType<Finding>().OrderByDescending(finding => finding.IsUnknown).ThenByDescending(finding => finding.Severity)];
 
     /// <summary>Creates a finding that lists the affected nodes after the title. Returns null if no node is affected.</summary>
     public static Finding? ForNodes(Severity severity, string code, string title, IEnumerable<int> affected, string remedy) =>

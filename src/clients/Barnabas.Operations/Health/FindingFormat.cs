@@ -5,7 +5,7 @@ namespace Barnabas.Operations.Health;
 /// <summary>Formats findings as text and JSON.</summary>
 internal static class FindingFormat
 {
-    public static string ToText(Finding finding) => $"{finding.Severity.ToString().ToUpperInvariant(), -10}{finding.Problem}\n{"", -10}{finding.Remedy}";
+    public static string ToText(Finding finding) => $"{LabelOf(finding), -10}{finding.Problem}\n{"", -10}{finding.Remedy}";
 
     public static void WriteFindings(this Utf8JsonWriter json, IEnumerable<Finding> findings)
     {
@@ -14,6 +14,8 @@ internal static class FindingFormat
         {
             json.WriteStartObject();
             json.WriteString("severity", finding.Severity.ToString().ToLowerInvariant());
+            if (finding.IsUnknown)
+                json.WriteBoolean("unknown", true);
             json.WriteString("code", finding.Code);
             json.WriteString("problem", finding.Problem);
             json.WriteString("remedy", finding.Remedy);
@@ -34,4 +36,6 @@ internal static class FindingFormat
             json.WriteNumberValue(id);
         json.WriteEndArray();
     }
+
+    private static string LabelOf(Finding finding) => finding.IsUnknown ? "UNKNOWN" : finding.Severity.ToString().ToUpperInvariant();
 }

@@ -7,17 +7,17 @@ namespace Barnabas.Operations.Health;
 /// <summary>Finds the problems of a cluster. Performs no I/O.</summary>
 internal static class HealthChecks
 {
-    /// <summary>Returns all findings, the most severe first.</summary>
-    public static List<Finding> Run(ClusterState cluster) => Sort([.. CheckState(cluster), .. CheckBalance(cluster)]);
+    /// <summary>Returns all findings, in the order of <see cref="Finding.Sort"/>.</summary>
+    public static List<Finding> Run(ClusterState cluster) => Finding.Sort([.. CheckState(cluster), .. CheckBalance(cluster)]);
 
-    /// <summary>Returns the findings that make the cluster unhealthy, the most severe first. Plans no rebalance, so it is cheap enough for polling.</summary>
-    public static List<Finding> FindProblems(ClusterState cluster) => Sort(CheckState(cluster).Where(finding => finding?.Severity > Severity.Info));
+    /// <summary>Returns the findings that make the cluster unhealthy. Plans no rebalance, so it is cheap enough for polling.</summary>
+    public static List<Finding> FindProblems(ClusterState cluster) => Finding.Sort(CheckState(cluster).Where(finding => finding?.Severity > Severity.Info));
 
     /// <summary>Returns the reasons why the snapshot may be stale or incomplete.</summary>
     public static IEnumerable<Finding> CheckSnapshot(ClusterState cluster)
     {
         if (cluster.Quorum is null)
-            yield return new(
+            yield return Finding.Unknown(
                 Severity.Critical,
                 "no-quorum",
                 "No active controller responds, so the state of the partitions is unknown.",
@@ -25,20 +25,35 @@ internal static class HealthChecks
                     + "barnabas storage rebuild-quorum --help"
             );
         foreach (var gap in cluster.Gaps)
-            yield return new(Severity.Critical, "incomplete-view", gap, "Correct this first: the checks need the current state of every topic.");
+            yield return Finding.Unknown(Severity.Critical, "incomplete-view", gap, "Correct this first: the checks need the current state of every topic.");
     }
 
-    private static List<Finding> Sort(IEnumerable<Finding?> findings) => [.. findings.OfType<Finding>().OrderByDescending(finding => finding.Severity)];
+    /// <summary>Names the brokers whose state is unknown, or returns null if all unfenced brokers have responded.</summary>
+    public static Finding? CheckReach(ClusterState cluster) =>
+        Finding.ForNodes(
+            Severity.Critical,
+            "broker-unreachable",
+            "Brokers that are not fenced but do not respond to this client, so their disks and replicas were not checked",
+            cluster.Brokers.Keys.Where(cluster.IsUnreachable),
+            "Check their advertised.listeners and the network from this machine. The controller fences a failed broker within seconds, so also repeat this."
+        )
+            is { } finding
+            ? finding with
+            {
+                IsUnknown = true,
+            }
+            : null;
 
     private static IEnumerable<Finding?> CheckState(ClusterState cluster) =>
         [
             .. CheckSnapshot(cluster),
-            .. CheckNodes(cluster),
+            CheckReach(cluster),
+            .. CheckNodes(cluster.AsReported()),
             .. ClientPathChecks.CheckCoordinators(cluster),
             ClientPathChecks.CheckLoading(cluster),
             .. CheckDisks(cluster),
             DamageChecks.Run(cluster),
-            .. CheckReplication(cluster),
+            .. CheckReplication(cluster.AsReported()),
             .. CheckPlacement(cluster),
             .. TieringChecks.Run(cluster),
             .. RemoteLocationChecks.Run(cluster),
@@ -62,7 +77,7 @@ internal static class HealthChecks
         yield return Finding.ForNodes(
             Severity.Warning,
             "broker-down",
-            "Brokers that are fenced, unreachable or unregistered",
+            "Brokers that are fenced or unregistered",
             brokers.Where(id => !cluster.IsLive(id)),
             startOrRemove
         );
@@ -181,7 +196,7 @@ internal static class HealthChecks
         ).ToList();
         var down = electable.Select(replica => replica.Broker).Where(id => !cluster.IsLive(id)).Distinct().ToList();
         var unreadable = electable
-            .Where(replica => cluster.IsLive(replica.Broker))
+            .Where(replica => cluster.IsLive(replica.Broker) && !cluster.IsUnreachable(replica.Broker))
             .Where(replica => !cluster.Brokers[replica.Broker].Directories.Values.Any(directory => directory.Replicas.ContainsKey(replica.Partition)))
             .Select(replica => $"{replica.Partition} on broker {replica.Broker}")
             .ToList();

@@ -9,22 +9,24 @@ internal static class NodeSafety
     public static List<Finding> CheckStop(ClusterState cluster, int nodeId)
     {
         const string remedy = "Wait until the other replicas are in sync, or add replicas with barnabas topics set-replication.";
-        var needed = cluster.PartitionsOn(nodeId).Where(partition => OthersInSync(cluster, partition, nodeId) < partition.EffectiveMinIsr).ToList();
+        var reported = cluster.AsReported();
+        var needed = Needing(reported);
         List<Finding?> findings =
         [
             .. HealthChecks.CheckSnapshot(cluster),
+            Needing(cluster).Count > needed.Count ? HealthChecks.CheckReach(cluster) : null,
             Finding.ForPartitions(
                 Severity.Critical,
                 "would-be-offline",
                 "Partitions with no other in-sync replica",
-                needed.Where(partition => OthersInSync(cluster, partition, nodeId) == 0),
+                needed.Where(partition => OthersInSync(reported, partition, nodeId) == 0),
                 remedy
             ),
             Finding.ForPartitions(
                 Severity.Critical,
                 "would-be-under-min-isr",
                 "Partitions that would be below min.insync.replicas",
-                needed.Where(partition => OthersInSync(cluster, partition, nodeId) > 0),
+                needed.Where(partition => OthersInSync(reported, partition, nodeId) > 0),
                 remedy
             ),
         ];
@@ -43,6 +45,9 @@ internal static class NodeSafety
                 }
             );
         return [.. findings.OfType<Finding>()];
+
+        List<PartitionState> Needing(ClusterState state) =>
+            [.. state.PartitionsOn(nodeId).Where(partition => OthersInSync(state, partition, nodeId) < partition.EffectiveMinIsr)];
     }
 
     /// <summary>

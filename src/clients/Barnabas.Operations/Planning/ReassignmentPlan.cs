@@ -39,6 +39,10 @@ internal sealed record ReassignmentPlan(IReadOnlyList<PartitionMove> Moves, IRea
     public static ReassignmentPlan Create(ClusterState cluster, List<PartitionMove> moves, PlanOptions options, IEnumerable<Finding?> findings)
     {
         Finding?[] all = [.. HealthChecks.CheckSnapshot(cluster), .. findings, .. CheckMoves(cluster, moves, options), .. DiskSpace.Check(cluster, moves)];
+        // These blockers may only follow from a broker that this client cannot reach.
+        static bool AssumesFailure(Finding? finding) => finding is { Severity: Severity.Critical, Code: "partition-offline" or "broker-down" };
+        if (HealthChecks.CheckReach(cluster) is { } unknown && Array.Exists(all, AssumesFailure))
+            all = [unknown, .. all.Where(finding => !AssumesFailure(finding))];
         return new(moves, [.. all.OfType<Finding>()]);
     }
 

@@ -9,14 +9,15 @@ namespace Barnabas.Operations.Snapshots;
 internal sealed class CertificateReader(AdminClient admin, TimeSpan timeout)
 {
     /// <exception cref="KafkaException">A broker is unreachable.</exception>
-    public async Task<List<(int Node, ListenerCertificate Certificate)>> ReadAsync(ClusterState cluster, CancellationToken stop)
+    /// <returns>The certificates of each broker, or null for one that does not report them.</returns>
+    public async Task<List<(int Node, List<ListenerCertificate>? Certificates)>> ReadAsync(ClusterState cluster, CancellationToken stop)
     {
         var nodes = (await admin.DescribeClusterAsync(timeout: timeout, cancellationToken: stop)).Nodes.Where(node => cluster.IsLive(node.Id)).ToList();
         var certificates = await Task.WhenAll(nodes.Select(node => ReadAsync(node, stop)));
-        return [.. nodes.Zip(certificates).SelectMany(node => node.Second.Select(certificate => (node.First.Id, certificate)))];
+        return [.. nodes.Select(node => node.Id).Zip(certificates)];
     }
 
-    private async Task<List<ListenerCertificate>> ReadAsync(Node node, CancellationToken stop)
+    private async Task<List<ListenerCertificate>?> ReadAsync(Node node, CancellationToken stop)
     {
         try
         {
@@ -24,16 +25,14 @@ internal sealed class CertificateReader(AdminClient admin, TimeSpan timeout)
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            return [];
+            return null;
         }
     }
 
-    private async Task<List<ListenerCertificate>> RequestAsync(Node node, CancellationToken stop)
+    private async Task<List<ListenerCertificate>?> RequestAsync(Node node, CancellationToken stop)
     {
         var connection = await admin.Cluster.ConnectAsync(node, ConnectionRole.Regular, stop);
         var response = await connection.SendAsync(new DescribeClusterRequest { UnknownTaggedFields = DiagnosticTag.Request(ListenerCertificate.Tag) }, stop);
-        return response.ErrorCode == ErrorCode.None
-            ? ListenerCertificate.FromTags(response.UnknownTaggedFields) ?? []
-            : throw new KafkaException(response.ErrorCode);
+        return response.ErrorCode == ErrorCode.None ? ListenerCertificate.FromTags(response.UnknownTaggedFields) : throw new KafkaException(response.ErrorCode);
     }
 }

@@ -30,6 +30,19 @@ internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Broker
 
     public bool IsLive(int brokerId) => Brokers.TryGetValue(brokerId, out var broker) && broker.IsLive;
 
+    /// <inheritdoc cref="BrokerState.IsUnreachable"/>
+    public bool IsUnreachable(int brokerId) => Brokers.TryGetValue(brokerId, out var broker) && broker.IsUnreachable;
+
+    /// <summary>
+    /// Returns the state as the controller sees it, in which unreachable brokers are live. A report states only what holds in this view. An action must be safe
+    /// in the original, in which they may have failed.
+    /// </summary>
+    public ClusterState AsReported() =>
+        this with
+        {
+            Brokers = Brokers.ToDictionary(entry => entry.Key, entry => entry.Value with { IsLive = entry.Value.IsLive || entry.Value.IsUnreachable }),
+        };
+
     public bool IsUnregistered(int brokerId) => ListsFencedBrokers && !Brokers.ContainsKey(brokerId);
 
     public bool IsOnline(PartitionState partition) => partition.Leader is { } leader && IsLive(leader);
@@ -56,6 +69,9 @@ internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Broker
 /// <summary>A registered broker. It is live if it is unfenced and responds. Only a live broker reports directories and settings.</summary>
 internal sealed record BrokerState(int Id, string? Rack, bool IsLive)
 {
+    /// <summary>Whether the broker is not fenced, but did not respond. It may have just failed, or only this client may be unable to reach it.</summary>
+    public bool IsUnreachable { get; init; }
+
     public IReadOnlyDictionary<string, LogDirectory> Directories { get; init; } = ReadOnlyDictionary<string, LogDirectory>.Empty;
 
     /// <summary>The replication throttle rates that are set for this broker specifically, or null if neither is set.</summary>

@@ -132,7 +132,7 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
     private async Task<BrokerState> ReadBrokerAsync(Node node, bool isFenced, CancellationToken stop)
     {
         var down = new BrokerState(node.Id, string.IsNullOrEmpty(node.Rack) ? null : node.Rack, IsLive: false);
-        return isFenced ? down : await OrNullOnTimeoutAsync(QueryBrokerAsync(down, stop)) ?? down;
+        return isFenced ? down : await OrNullOnTimeoutAsync(QueryBrokerAsync(down, stop)) ?? down with { IsUnreachable = true };
     }
 
     private async Task<BrokerState> QueryBrokerAsync(BrokerState broker, CancellationToken stop)

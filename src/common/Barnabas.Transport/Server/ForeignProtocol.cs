@@ -6,11 +6,17 @@ namespace Barnabas.Transport.Server;
 /// <summary>Diagnoses an invalid length prefix. For example, the first bytes of a TLS handshake read as a length of 369 MB (KIP-498).</summary>
 internal static class ForeignProtocol
 {
-    public static string Describe(ReadOnlySpan<byte> bytes, bool anyFrame, int maxFrameBytes)
+    public static FrameException ToException(ReadOnlySpan<byte> bytes, bool anyFrame, int maxFrameBytes) =>
+        !anyFrame && IsTls(bytes)
+            ? new("the peer speaks TLS, but this listener is plaintext (set security.protocol of the client, or connect to a TLS listener)")
+            {
+                Login = new("the client uses TLS, but the listener does not", IsMismatch: true),
+            }
+            : new(Describe(bytes, anyFrame, maxFrameBytes));
+
+    private static string Describe(ReadOnlySpan<byte> bytes, bool anyFrame, int maxFrameBytes)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (!anyFrame && IsTls(bytes))
-            return "the peer speaks TLS, but this listener is plaintext (set security.protocol of the client, or connect to a TLS listener)";
         if (!anyFrame && IsHttp(bytes))
             return "the peer speaks HTTP, but this is a Kafka listener";
         if (length < 0)

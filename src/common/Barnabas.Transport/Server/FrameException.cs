@@ -10,4 +10,7 @@ public sealed class FrameException : Exception
     /// <summary>Creates an exception with the reason to log and its cause.</summary>
     public FrameException(string message, Exception innerException)
         : base(message, innerException) { }
+
+    /// <summary>Set if the frame shows that the peer uses another security protocol.</summary>
+    internal LoginFailure? Login { get; init; }
 }

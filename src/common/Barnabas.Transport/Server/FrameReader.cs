@@ -141,7 +141,7 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         var unread = _buffer!.Span[_start.._end];
         length = BinaryPrimitives.ReadInt32BigEndian(unread);
         if (length < 0 || length > MaxFrameBytes)
-            throw new FrameException(ForeignProtocol.Describe(unread, _anyFrame, MaxFrameBytes));
+            throw ForeignProtocol.ToException(unread, _anyFrame, MaxFrameBytes);
         return true;
     }
 

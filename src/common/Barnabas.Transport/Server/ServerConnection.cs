@@ -20,6 +20,7 @@ public sealed class ServerConnection
     private readonly ResponseQueue _responses = new();
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly Action<ServerConnection, LoginFailure>? _onLoginFailed;
     private readonly CancellationTokenSource _closed = new();
     private readonly AfterResponse.WorkList _deferred = new();
     private readonly Queue<Task> _pauses = new();
@@ -47,6 +48,7 @@ public sealed class ServerConnection
         _reader = new FrameReader(connection, options.MaxRequestBytes, options.RequestMemory, time);
         _time = time;
         _logger = logger;
+        _onLoginFailed = options.OnLoginFailed;
         _lastActivity = time.GetTimestamp();
         Closed = _closed.Token;
     }
@@ -204,11 +206,16 @@ public sealed class ServerConnection
         }
     }
 
+    /// <summary>Reports to the listener's owner that the peer could not start a session.</summary>
+    internal void Report(LoginFailure failure) => _onLoginFailed?.Invoke(this, failure);
+
     private void CloseFor(Exception exception)
     {
         var reason = "an internal error";
         try
         {
+            if (((exception as FrameException)?.Login ?? (exception as TransportException)?.Login) is { } login)
+                Report(login);
             switch (exception)
             {
                 case FrameException:

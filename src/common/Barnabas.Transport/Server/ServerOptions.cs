@@ -11,4 +11,12 @@ public sealed record ServerOptions
 
     /// <summary>The memory for large requests, which listeners can share. Unlimited by default.</summary>
     internal RequestMemory RequestMemory { get; init; } = new(long.MaxValue);
+
+    /// <summary>Receives the connections whose login or TLS handshake has failed.</summary>
+    internal Action<ServerConnection, LoginFailure>? OnLoginFailed { get; init; }
 }
+
+/// <summary>The reason why a peer could not start a session.</summary>
+/// <param name="Reason">The reason. Unless it is a mismatch, it may name a user or a certificate.</param>
+/// <param name="IsMismatch">Whether the peer uses another security protocol than the listener.</param>
+internal sealed record LoginFailure(string Reason, bool IsMismatch);

@@ -210,7 +210,15 @@ public sealed class TlsConnection : ITransportConnection
                 handshake.ReplaceWithAlert(rejected.Alert);
             if (handshake.HasBufferedMessages)
                 await SendAlertAsync(handshake, cancellationToken);
-            throw new TransportException($"SSL handshake failed: {Reason(e)}", e) { IsTlsHandshake = true };
+            throw new TransportException($"SSL handshake failed: {Reason(e)}", e)
+            {
+                IsTlsHandshake = true,
+                // A peer that only disconnects, such as a TCP health check, has not tried to log in.
+                Login =
+                    isPlaintext ? new("the listener requires TLS, but the client does not use it", IsMismatch: true)
+                    : e is AuthenticationException ? new($"SSL handshake failed: {Reason(e)}", IsMismatch: false)
+                    : null,
+            };
         }
     }
 

@@ -21,6 +21,7 @@ internal static class ClusterHealth
     {
         var brokers = sample.Cluster.Nodes.Select(node => new BrokerState(node.Id, node.Rack, sample.IsLive(node.Id))
         {
+            IsUnreachable = !sample.IsLive(node.Id) && !sample.Cluster.FencedNodes.Contains(node.Id),
             Directories = sample.Disks.GetValueOrDefault(node.Id) ?? new Dictionary<string, LogDirectory>(),
         });
         Dictionary<TopicPartition, long> noSizes = [];
@@ -39,6 +40,7 @@ internal static class ClusterHealth
         return finding.Code switch
         {
             "no-quorum" => [new(ProblemKind.NoQuorum, null, null, 1)],
+            "broker-unreachable" => finding.Nodes.Select(node => new Problem(ProblemKind.BrokerUnreachable, null, null, 1) { Broker = node }),
             "broker-down" => ForNodes(ProblemKind.NodeSilent),
             "voter-down" => ForNodes(ProblemKind.VoterDown),
             "log-dir-offline" => finding.Nodes.Select(node => new Problem(ProblemKind.DirectoryOffline, null, null, 1) { Broker = node }),

@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Operations.Diagnostics;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
@@ -6,26 +7,18 @@ using Barnabas.WebConsole.Contracts;
 namespace Barnabas.WebConsole.Cluster;
 
 /// <summary>
-/// Builds the data flow graph of a cluster: the busiest topics with their producers and consumers. Producers are identified by producer ID, and their rates are
-/// derived from their sequence numbers. Thread-safe.
+/// Builds the data flow graph of a cluster: the busiest topics with their producers and consumers. The brokers report their busiest clients, and all other
+/// traffic is unidentified. Thread-safe.
 /// </summary>
-internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
+internal sealed class FlowMonitor(AdminClient admin)
 {
     private const int MaxTopics = 8;
     private const int MaxGroups = 12;
     private const int MaxProducers = 12;
+    private const int MaxClientsPerRole = 5;
     private const int MaxParts = 24;
 
-    // A sample of a large topic's partitions is enough to identify its producers. The total rate comes from the topic.
-    private const int MaxSampledPartitions = 32;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1.5);
-    private static readonly TimeSpan Active = TimeSpan.FromSeconds(30);
-
-    private readonly SemaphoreSlim _one = new(1);
-    private long _at;
-    private Dictionary<(TopicPartition Partition, long Producer), int> _sequences = [];
-    private Dictionary<(string Topic, long Producer), double> _written = [];
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <exception cref="KafkaException">The cluster is unreachable.</exception>
     public async Task<Flow> DrawAsync(ClusterView view, IReadOnlyList<FlowConnector> connectors, CancellationToken stop)
@@ -45,26 +38,14 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
         if (busiest.Exists(IsUsed))
             busiest.RemoveAll(one => !IsUsed(one));
         busiest = busiest[..Math.Min(MaxTopics, busiest.Count)];
-        var written = await WrittenAsync(
-            [
-                .. busiest.SelectMany(one =>
-                    one.Topic.Partitions.Where(partition => partition.Leader is { } leader && view.Sample.IsLive(leader.Id))
-                        .Take(MaxSampledPartitions)
-                        .Select(partition => new TopicPartition(one.Topic.Name, partition.Partition))
-                ),
-            ],
-            stop
-        );
-        // The cached rates may include a topic that was deleted, or that the user may no longer describe.
-        written = written.Where(one => view.Sample.Topics.ContainsKey(one.Key.Topic)).ToDictionary();
-        // Divide each topic's rate among its producers. On the first sample, the shares are equal.
-        var sums = written
-            .GroupBy(one => one.Key.Topic)
-            .ToDictionary(topic => topic.Key, topic => (Written: topic.Sum(one => one.Value), Count: topic.Count()), StringComparer.Ordinal);
-        written = written.ToDictionary(
-            one => one.Key,
-            one => view.Topic(one.Key.Topic).WrittenPerSecond * (sums[one.Key.Topic] is var (sum, count) && sum > 0 ? one.Value / sum : 1.0 / count)
-        );
+        // A broker that cannot be read leaves its traffic unidentified, and the overview names it.
+        var brokers = view.Sample.Cluster.Nodes.Where(node => !view.Sample.Cluster.FencedNodes.Contains(node.Id)).ToLookup(node => view.Sample.IsLive(node.Id));
+        BrokerEvidence?[] evidence =
+        [
+            .. await new EvidenceClient(admin, RequestTimeout, _ => { }).ReadAsync(brokers[true], busiest.ConvertAll(one => one.Topic.Name), stop),
+            .. brokers[false].Select(_ => (BrokerEvidence?)null),
+        ];
+        var traffic = EvidenceClient.TrafficOf(evidence, busiest.Select(one => (one.Topic.Name, one.Row.WrittenPerSecond)));
         var (places, streams) = (new List<FlowPlace>(), new List<FlowStream>());
         foreach (var (topic, row, _) in busiest)
         {
@@ -80,31 +61,10 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
             );
         }
         var shown = busiest.Select(one => one.Topic.Name).ToHashSet(StringComparer.Ordinal);
+        var written = traffic.FindAll(one => one.IsProducer);
         foreach (var connector in connectors.Where(one => one.IsSource && one.Topics.Any(shown.Contains)))
-            AddSource(connector, view, shown, places, streams);
-        // A source connector's tasks are producers too.
-        foreach (
-            var producer in written
-                .Where(one => !fed.Contains(one.Key.Topic))
-                .GroupBy(one => one.Key.Producer)
-                .OrderByDescending(group => group.Sum(one => one.Value))
-                .ThenBy(group => group.Key)
-                .Take(MaxProducers)
-        )
-        {
-            var id = $"producer:{producer.Key}";
-            places.Add(
-                new FlowPlace(
-                    id,
-                    FlowKind.Producer,
-                    producer.Key.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                    Math.Round(producer.Sum(one => one.Value), 1),
-                    null,
-                    []
-                )
-            );
-            streams.AddRange(producer.Select(one => new FlowStream(id, $"topic:{one.Key.Topic}", Math.Round(one.Value, 1))));
-        }
+            AddSource(connector, shown, written, places, streams);
+        AddProducers(written, places, streams);
         var groups = shown
             .SelectMany(view.ReadersOf)
             .Distinct(StringComparer.Ordinal)
@@ -142,67 +102,62 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
             places.Add(new FlowPlace($"target:{sink.Name}", FlowKind.Target, target, group.ReadPerSecond, null, []));
             streams.Add(new FlowStream(id, $"target:{sink.Name}", group.ReadPerSecond));
         }
-        return new Flow(places, streams);
+        var clients = traffic.GroupBy(one => one.IsProducer).SelectMany(role => role.Take(MaxClientsPerRole));
+        return new Flow(places, streams, [.. clients.Select(ToClient)], EvidenceClient.IsTrafficComplete(evidence));
 
         bool IsUsed((TopicDescription Topic, TopicRow Row, double Read) one) =>
             one.Row.WrittenPerSecond > 0 || one.Row.Groups > 0 || fed.Contains(one.Row.Name);
     }
 
-    private static void AddSource(FlowConnector connector, ClusterView view, HashSet<string> shown, List<FlowPlace> places, List<FlowStream> streams)
+    /// <summary>Adds a source connector, and takes the traffic of its tasks out of <paramref name="written"/>.</summary>
+    private static void AddSource(FlowConnector connector, HashSet<string> shown, List<ClientTraffic> written, List<FlowPlace> places, List<FlowStream> streams)
     {
-        var id = $"source:{connector.Name}";
-        var topics = connector.Topics.Where(shown.Contains).Select(view.Topic).ToList();
-        var sum = topics.Sum(topic => topic.WrittenPerSecond);
-        places.Add(new FlowPlace(id, FlowKind.Source, connector.Name, sum, null, []));
-        streams.AddRange(topics.Select(topic => new FlowStream(id, $"topic:{topic.Name}", topic.WrittenPerSecond)));
+        var (id, prefix) = ($"source:{connector.Name}", $"connector-producer-{connector.Name}-");
+        var own = written.FindAll(one =>
+            one.Client?.ClientId is { } client && client.StartsWith(prefix, StringComparison.Ordinal) && client[prefix.Length..].All(char.IsAsciiDigit)
+        );
+        written.RemoveAll(own.Contains);
+        var sum = Total(own);
+        var isUnknown = own.Count == 0 && written.Exists(one => connector.Topics.Contains(one.Topic));
+        places.Add(new FlowPlace(id, FlowKind.Source, connector.Name, sum, null, []) { IsPartial = isUnknown });
+        streams.AddRange(
+            connector.Topics.Where(shown.Contains).Select(topic => new FlowStream(id, $"topic:{topic}", Total(own.Where(one => one.Topic == topic))))
+        );
         if (connector.System is not { } origin)
             return;
-        places.Add(new FlowPlace($"origin:{connector.Name}", FlowKind.Origin, origin, sum, null, []));
+        places.Add(new FlowPlace($"origin:{connector.Name}", FlowKind.Origin, origin, sum, null, []) { IsPartial = isUnknown });
         streams.Add(new FlowStream($"origin:{connector.Name}", id, sum));
     }
 
-    private static GroupTopicProgress ReadingOf(ClusterView view, string group, string topic) =>
-        view.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
-
-    private async Task<IReadOnlyDictionary<(string Topic, long Producer), double>> WrittenAsync(
-        IReadOnlyList<TopicPartition> partitions,
-        CancellationToken stop
-    )
+    private static void AddProducers(List<ClientTraffic> written, List<FlowPlace> places, List<FlowStream> streams)
     {
-        await _one.WaitAsync(stop);
-        try
+        var named = written.GroupBy(one => one.Client).OrderByDescending(Total).Take(MaxProducers).Select(same => same.Key).ToHashSet();
+        foreach (var producer in written.GroupBy(one => named.Contains(one.Client) ? one.Client : null).OrderByDescending(Total))
         {
-            var seconds = time.GetElapsedTime(_at).TotalSeconds;
-            if (_at != 0 && seconds < Pause.TotalSeconds)
-                return _written;
-            var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var sequences = new Dictionary<(TopicPartition Partition, long Producer), int>();
-            var written = new Dictionary<(string Topic, long Producer), double>();
-            foreach (
-                var (partition, producers) in partitions.Count == 0
-                    ? new Dictionary<TopicPartition, Outcome<IReadOnlyList<ActiveProducer>>>()
-                    : await admin.DescribeProducersAsync(partitions, cancellationToken: stop)
-            )
-            {
-                if (!producers.IsSuccess)
-                    continue;
-                foreach (var producer in producers.Value.Where(one => now - one.LastTimestamp < Active.TotalMilliseconds))
-                {
-                    var key = (partition, producer.ProducerId);
-                    sequences[key] = producer.LastSequence;
-                    // Sequence numbers wrap around to 0.
-                    var records = _sequences.TryGetValue(key, out var last) ? (producer.LastSequence - last) & int.MaxValue : 0;
-                    written[(partition.Topic, producer.ProducerId)] = written.GetValueOrDefault((partition.Topic, producer.ProducerId)) + records / seconds;
-                }
-            }
-            (_at, _sequences, _written) = (time.GetTimestamp(), sequences, written);
-            return written;
-        }
-        finally
-        {
-            _one.Release();
+            var id = $"producer:{producer.Key}";
+            places.Add(
+                producer.Key is var (clientId, _, address)
+                    ? new FlowPlace(id, FlowKind.Producer, clientId, Total(producer), null, []) { Detail = address }
+                    : new FlowPlace(id, FlowKind.Unidentified, "", Total(producer), null, [])
+            );
+            streams.AddRange(producer.GroupBy(one => one.Topic).Select(topic => new FlowStream(id, $"topic:{topic.Key}", Total(topic))));
         }
     }
+
+    private static double Total(IEnumerable<ClientTraffic> written) => Math.Round(written.Sum(one => one.RecordsPerSecond), 1);
+
+    private static FlowClient ToClient(ClientTraffic one) =>
+        new(
+            one.Topic,
+            one.IsProducer,
+            one.Client?.ClientId,
+            one.Client?.Principal,
+            one.Client?.Address,
+            Math.Round(one.IsProducer ? one.RecordsPerSecond : one.BytesPerSecond, 1)
+        );
+
+    private static GroupTopicProgress ReadingOf(ClusterView view, string group, string topic) =>
+        view.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
 
     private async Task<IReadOnlyDictionary<string, IReadOnlyList<double>>> MembersAsync(IReadOnlyList<GroupRow> groups, CancellationToken stop)
     {

@@ -1,12 +1,14 @@
 namespace Barnabas.WebConsole.Contracts;
 
 /// <summary>The reasons why records of a group, a topic or a connector may not arrive, in the user's language.</summary>
+/// <param name="Unread">What could not be read. It qualifies all other rows.</param>
 /// <param name="Faults">The causes that need action.</param>
 /// <param name="Notes">The states that explain missing records, but are normal for some applications.</param>
-/// <param name="Gaps">The questions that the evidence leaves open.</param>
+/// <param name="Gaps">The other questions that the evidence leaves open.</param>
 /// <param name="IsObserved">Whether progress was observed. If not, stuck and slow consumers are not found yet.</param>
 /// <param name="At">The time of the diagnosis.</param>
 public sealed record DiagnosisReport(
+    IReadOnlyList<DiagnosisRow> Unread,
     IReadOnlyList<DiagnosisRow> Faults,
     IReadOnlyList<DiagnosisRow> Notes,
     IReadOnlyList<DiagnosisRow> Gaps,

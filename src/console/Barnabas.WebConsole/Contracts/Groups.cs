@@ -39,6 +39,9 @@ public sealed record GroupDetail(
 {
     /// <summary>All topics for which the group has committed offsets, in order.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
+
+    /// <summary>Whether the group has no visible offsets, but may have some for topics that the user may not describe.</summary>
+    public bool MayHideOffsets { get; init; }
 }
 
 /// <summary>A member of a group.</summary>

@@ -26,6 +26,17 @@ internal static class Korean
             ["Apply"] = "적용",
             ["Archived"] = "아카이브됨",
             ["Automatic if blank"] = "비워 두면 키에 따라 결정",
+            ["Busiest clients"] = "트래픽이 많은 클라이언트",
+            ["Some clients may be unidentified: a broker does not report them to you, or has too many."] =
+                "브로커가 클라이언트를 보고하지 않거나 클라이언트가 너무 많아 일부는 확인되지 않을 수 있습니다.",
+            ["The offsets of this group are unknown, because you may not be allowed to describe its topics."] =
+                "토픽의 Describe 권한이 없을 수 있어 이 그룹의 오프셋을 알 수 없습니다.",
+            ["Throughput"] = "처리량",
+            ["Unknown:"] = "알 수 없음:",
+            ["consumer"] = "컨슈머",
+            ["incomplete · notes: {0}"] = "일부 확인 불가 · 참고 {0}건",
+            ["incomplete · problems: {0} · notes: {1}"] = "일부 확인 불가 · 문제 {0}건 · 참고 {1}건",
+            ["unidentified"] = "미확인",
             ["{0} read · {1} delivered · {2} filtered · {3} dead-lettered · {4} skipped · {5} buffered"] =
                 "읽음 {0} · 전달 {1} · 필터링 {2} · 데드 레터 {3} · 건너뜀 {4} · 버퍼 {5}",
             ["Buffered records wait for: {0}"] = "버퍼의 레코드가 기다리는 조건: {0}",
@@ -279,8 +290,8 @@ internal static class Korean
             ["The connector was changed after you opened it. Close this dialog and edit it again."] =
                 "편집하는 동안 커넥터가 변경되었습니다. 이 창을 닫고 다시 편집하세요.",
             ["The data below is stale."] = "아래 데이터는 최신이 아닙니다.",
-            ["The diagram shows the busiest topics. Producer rates are estimates, and consumption is based on committed offsets."] =
-                "트래픽이 많은 토픽만 표시합니다. 프로듀서별 처리량은 추정치이며, 소비량은 커밋된 오프셋 기준입니다.",
+            ["The diagram shows the busiest topics. The consumption of groups is based on committed offsets."] =
+                "트래픽이 많은 토픽만 표시합니다. 그룹의 소비량은 커밋된 오프셋 기준입니다.",
             ["The first {0} of {1} are shown."] = "{1}개 중 처음 {0}개만 표시합니다.",
             ["The session is no longer valid. Sign in again."] = "세션이 더 이상 유효하지 않습니다. 다시 로그인하세요.",
             ["The state is the worst of the connector and its tasks. Record counts restart with each task, and only Barnabas workers report them."] =

@@ -7,18 +7,24 @@ namespace Barnabas.WebConsole.Contracts;
 /// <param name="Figure">A count, a node ID or a rate in records per second, depending on the kind.</param>
 public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, double Figure)
 {
-    /// <summary>The broker of an offline log directory, or null for other problems.</summary>
+    /// <summary>The broker that is unreachable or has an offline log directory, or null for other problems.</summary>
     public int? Broker { get; init; }
 
     /// <summary>The first partitions with lost records and their offsets, such as "orders-0 (0-99)", or null for other problems.</summary>
     public string? Offsets { get; init; }
 }
 
-/// <summary>The kinds of cluster problems, the most severe first.</summary>
+/// <summary>The kinds of cluster problems: first what could not be read, and then the most severe.</summary>
 public enum ProblemKind
 {
     /// <summary>No active controller responds.</summary>
     NoQuorum,
+
+    /// <summary>A broker is not fenced, but does not respond to the console.</summary>
+    BrokerUnreachable,
+
+    /// <summary>A Connect worker that had connectors no longer reports them.</summary>
+    ConnectUnreachable,
 
     /// <summary>Partitions are offline because they have no leader.</summary>
     NoLeader,
@@ -32,7 +38,7 @@ public enum ProblemKind
     /// <summary>A log directory is offline.</summary>
     DirectoryOffline,
 
-    /// <summary>A broker is fenced, unreachable or unregistered.</summary>
+    /// <summary>A broker is fenced or unregistered.</summary>
     NodeSilent,
 
     /// <summary>A connector or one of its tasks has failed.</summary>
@@ -64,9 +70,6 @@ public enum ProblemKind
 
     /// <summary>Topics enable remote storage, but their leaders have none.</summary>
     TieringNotEnabled,
-
-    /// <summary>A Connect worker that had connectors no longer reports them.</summary>
-    ConnectUnreachable,
 
     /// <summary>A running connector or task waits for an external system, or reports a warning.</summary>
     ConnectorBlocked,

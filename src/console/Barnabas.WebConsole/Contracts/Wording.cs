@@ -69,6 +69,10 @@ internal static class Wording
             (ProblemKind.NoQuorum, true) => "활성 컨트롤러가 응답하지 않아 파티션 상태가 최신이 아닐 수 있습니다. 과반수의 컨트롤러를 시작하세요.",
             (ProblemKind.DirectoryOffline, false) => $"A log directory of broker {problem.Broker} is offline. Repair the disk and restart the broker.",
             (ProblemKind.DirectoryOffline, true) => $"{problem.Broker}번 브로커의 로그 디렉터리가 오프라인입니다. 디스크를 복구하고 브로커를 다시 시작하세요.",
+            (ProblemKind.BrokerUnreachable, false) =>
+                $"Broker {problem.Broker} does not respond to the console, so its state is unknown. Check the broker, its advertised address and the network.",
+            (ProblemKind.BrokerUnreachable, true) =>
+                $"{problem.Broker}번 브로커가 콘솔에 응답하지 않아 상태를 알 수 없습니다. 브로커, advertised.listeners, 네트워크를 확인하세요.",
             (ProblemKind.NodeSilent, false) => $"Broker {problem.Figure:0} is fenced or unreachable. Start it, or decommission it if it is permanently lost.",
             (ProblemKind.NodeSilent, true) =>
                 $"{problem.Figure:0}번 브로커가 펜싱되었거나 응답하지 않습니다. 다시 시작하거나, 복구할 수 없으면 클러스터에서 제거하세요.",

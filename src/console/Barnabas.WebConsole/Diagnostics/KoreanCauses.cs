@@ -131,7 +131,7 @@ internal static class KoreanCauses
                     + " 다시 만든 토픽에는 커밋된 오프셋이 없습니다."
             ),
             ["group-without-offsets"] = (
-                "{group} 그룹에 멤버도 커밋된 오프셋도 없어 위치를 알 수 없습니다. 오프셋은 토픽을 삭제하면 다시 만들더라도 함께 삭제되고, "
+                "{group} 그룹에 멤버가 없고, 이 주체가 조회할 수 있는 토픽에 커밋된 오프셋도 없어 위치를 알 수 없습니다. 오프셋은 토픽을 삭제하면 다시 만들더라도 함께 삭제되고, "
                     + "offsets.retention.minutes가 지나면 만료될 수 있습니다.",
                 LatestSkips + " 컨슈머를 시작하기 전에 참고하세요: " + Procedures.ReadAgain
             ),
@@ -282,6 +282,47 @@ internal static class KoreanCauses
             ["source-idle"] = (
                 "{connector} 소스 커넥터가 {seconds}초 동안 레코드를 읽지 않았습니다. 태스크 시작 이후에는 {read}건을 읽었습니다.",
                 "소스에 커넥터의 필터에 맞는 새 데이터가 있는지 확인하세요. 소스 커넥터는 저장된 오프셋에서 재개하며 이전 데이터를 다시 읽지 " + "않습니다."
+            ),
+            ["login-failed"] = (
+                "{seconds}초 전에 {listener} 리스너에서 {address}의 로그인이 실패했습니다: {detail}.",
+                "이 애플리케이션의 로그인이라면 사용자 이름, 비밀번호, sasl.mechanism 또는 인증서를 바로잡으세요. 클라이언트는 로그인 전에 그룹이나 토픽을 "
+                    + "밝히지 않습니다."
+            ),
+            ["protocol-mismatch"] = (
+                "{seconds}초 전에 {listener} 리스너가 {address}의 연결을 거부했습니다: {detail}.",
+                "이 애플리케이션의 연결이라면 security.protocol을 리스너와 같게 설정하거나 다른 리스너의 포트를 사용하세요."
+            ),
+            ["no-controller"] = (
+                "활성 컨트롤러가 응답하지 않고 다음 브로커도 응답하지 않습니다: {brokers}. 컨트롤러가 없으면 장애가 난 복제본이 교체되지 않으므로 그 복제본이 "
+                    + "필요한 쓰기가 실패합니다.",
+                "과반수의 컨트롤러와 이 브로커들을 시작하세요. 그때까지 클러스터가 보고하는 리더와 ISR은 최신이 아닐 수 있습니다."
+            ),
+            ["no-members-lag-unknown"] = (
+                "{group} 그룹에 멤버가 없습니다. 일부 오프셋을 읽지 못해 랙은 알 수 없습니다.",
+                "컨슈머를 시작하세요. 이미 실행 중이면 로그를 확인하세요."
+            ),
+            ["left-without-commit"] = (
+                "{client} 클라이언트가 {seconds}초 전에 {group} 그룹에 참여했다가 오프셋을 커밋하지 않고 떠났습니다.",
+                "poll을 반복해서 호출하세요. 첫 poll은 그룹에 참여만 하고 레코드를 반환하지 않는 경우가 많습니다. 레코드를 받았다면 커밋하는지 확인하세요."
+            ),
+            ["started-at-latest"] = (
+                "{group} 그룹의 {client} 클라이언트가 {seconds}초 전에 커밋된 오프셋 없이 {topic}의 끝에서 시작해 기존 레코드를 " + "건너뛰었습니다.",
+                "Kafka의 기본값인 auto.offset.reset=latest의 동작입니다. 새 그룹에는 earliest를 설정하세요. 건너뛴 레코드는 다음을 "
+                    + "참고하세요: "
+                    + Procedures.ReadAgain
+            ),
+            ["resumed-at-end"] = (
+                "{group} 그룹의 {client} 클라이언트가 {seconds}초 전에 이전 실행이 커밋한 오프셋에서 이어서 시작했습니다. 그 오프셋은 " + "{topic}의 끝입니다.",
+                "커밋된 오프셋이 있는 그룹에는 auto.offset.reset이 적용되지 않으므로 새 레코드만 받습니다. 이전 레코드는 다음을 참고하세요: "
+                    + Procedures.ReadAgain
+            ),
+            ["member-without-records"] = (
+                "{group} 그룹의 {member} 멤버에게는 레코드가 기록된 적 없는 파티션만 할당되었습니다: {partitions}. 모든 레코드는 다른 멤버가 " + "받습니다.",
+                "키가 같은 레코드는 한 파티션에 기록되고 한 멤버만 읽습니다. 컨슈머마다 모든 레코드가 필요하면 다음을 참고하세요: " + Procedures.SeparateGroups
+            ),
+            ["brokers-unreachable"] = (
+                "다음 브로커가 이 클라이언트에 응답하지 않아 그 파티션, 그룹, 거부된 요청을 알 수 없습니다: {brokers}.",
+                "브로커가 실행 중인지, advertised.listeners와 이 머신에서의 네트워크를 확인하세요."
             ),
             ["not-authorized"] = (
                 "이 진단을 실행한 주체에게 다음 항목의 Describe 권한이 없습니다: {part}.",

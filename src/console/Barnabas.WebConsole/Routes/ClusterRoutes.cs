@@ -29,7 +29,9 @@ internal sealed class ClusterRoutes(ConnectWorker? worker, bool hasRegistry, Fun
     {
         var now = view.Cluster();
         var connectors = worker is not null && MaySeeConnectors(context, view) ? worker.Problems : [];
-        var writes = (MaySeeConnectors(context, view) ? rejectedRequests?.Invoke() : null)?.Select(text => new Problem(ProblemKind.Other, text, null, 1)) ?? [];
+        // These texts name the clients and topics of all users.
+        var maySeeWrites = context.Clients.IsAllowed(view.Sample.Cluster, AclOperation.Alter);
+        var writes = (maySeeWrites ? rejectedRequests?.Invoke() : null)?.Select(text => new Problem(ProblemKind.Other, text, null, 1)) ?? [];
         return now with
         {
             Problems = [.. now.Problems.Concat(connectors).Concat(writes).OrderBy(problem => problem.Kind)],

@@ -1,5 +1,7 @@
 using Barnabas.Operations.Diagnostics;
+using Barnabas.Protocol.Acls;
 using Barnabas.Web;
+using Barnabas.WebConsole.Cluster;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Diagnostics;
@@ -31,6 +33,14 @@ internal sealed class DiagnosisRoutes(ConnectRoutes connect)
             );
         });
 
+    /// <summary>Whether ACLs may hide offsets of a group from the user. If the coordinator does not report that, only an administrator sees all.</summary>
+    public static async Task<bool> MayHideOffsetsAsync(RouteContext context, ClusterView view, string group)
+    {
+        var states = await new GroupReader(context.Clients.Admin.Cluster, RequestTimeout, _ => { }).ReadAsync(group, isFirst: false, context.Stop);
+        return states.GetValueOrDefault(group) is not { } state
+            || ((state.OtherType == "share" ? null : state.HasHiddenOffsets) ?? !context.Clients.IsAllowed(view.Sample.Cluster, AclOperation.Alter));
+    }
+
     private static async Task<ConnectorState?> ReadStateAsync(ConnectWorker worker, string name, CancellationToken stop)
     {
         if (await worker.ReadConnectorAsync(name, stop) is not { } connector)
@@ -51,9 +61,10 @@ internal sealed class DiagnosisRoutes(ConnectRoutes connect)
         );
         var findings = diagnosis.Findings.ToLookup(finding => finding.Cause.Kind == CauseKind.Fault);
         var report = new DiagnosisReport(
+            [.. diagnosis.Gaps.Where(gap => gap.Cause.IsUnread).Select(ToRow)],
             [.. findings[true].Select(ToRow)],
             [.. findings[false].Select(ToRow)],
-            [.. diagnosis.Gaps.Select(ToRow)],
+            [.. diagnosis.Gaps.Where(gap => !gap.Cause.IsUnread).Select(ToRow)],
             isObserved,
             at
         );

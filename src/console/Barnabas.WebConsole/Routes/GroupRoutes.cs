@@ -20,6 +20,8 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         if (await FindGroupAsync(context) is not var (view, group))
             return null;
         var detail = group.Type == "streams" ? await StreamsAsync(context, view, group) : await DetailAsync(context, view, group);
+        if (detail.PartitionCount == 0 && !group.IsPartial)
+            detail = detail with { MayHideOffsets = await DiagnosisRoutes.MayHideOffsetsAsync(context, view, group.Id) };
         var topics = view.Sample.Committed.GetValueOrDefault(group.Id)?.Keys.Select(partition => partition.Topic) ?? [];
         return ApiResults.Json(detail with { Topics = [.. topics.Distinct().Order(StringComparer.Ordinal)] }, ConsoleJson.Default.GroupDetail);
     }

@@ -22,6 +22,7 @@ internal sealed class ProduceRoutes(RegistryCodec? codec)
         if (copy.Topic is not null && !await RecordRoutes.ExistsAsync(context, copy.Topic))
             return ApiResults.Failed(404, $"Topic {copy.Topic} not found.");
         await TopicRoutes.RejectInternalAsync(context, copy.Topic ?? topic, "produce to it");
+        await RecordRoutes.RequireAsync(context, AclOperation.Write, copy.Topic);
         if (await context.Clients.Search.FindAsync(new TopicPartition(topic, copy.Partition), copy.Offset, context.Stop) is not { } record)
             return null;
         if (copy.Timestamp is { } shown && shown != record.Timestamp)
@@ -35,6 +36,8 @@ internal sealed class ProduceRoutes(RegistryCodec? codec)
             return null;
         var record = context.Read(ConsoleJson.Default.NewRecordForm);
         await TopicRoutes.RejectInternalAsync(context, topic, "produce to it");
+        // A producer that may write to no topic fails with an error about the cluster.
+        await RecordRoutes.RequireAsync(context, AclOperation.Write);
         if (record.Headers?.Any(header => header?.Key is null) == true)
             throw new FormatException("A header needs a key.");
         if (record.Partition is { } partition)

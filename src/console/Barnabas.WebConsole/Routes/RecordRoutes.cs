@@ -48,13 +48,13 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         return (await context.GetViewAsync()).Sample.Topics.ContainsKey(topic);
     }
 
-    /// <exception cref="KafkaException">The brokers report that the user may not perform the operation on the route's topic.</exception>
-    public static async Task RequireAsync(RouteContext context, AclOperation operation)
+    /// <exception cref="KafkaException">The brokers report that the user may not perform the operation on the topic, by default the route's.</exception>
+    public static async Task RequireAsync(RouteContext context, AclOperation operation, string? topic = null)
     {
-        string[] topics = [context["topic"]];
+        string[] topics = [topic ?? context["topic"]];
         var described = await context.Clients.Admin.DescribeTopicsAsync(topics, includeAuthorizedOperations: true, cancellationToken: context.Stop);
         if (described[topics[0]].Value.AuthorizedOperations is not int.MinValue and var allowed && (allowed & AclOperations.Bit(operation)) == 0)
-            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"Not authorized to access topics: [{topics[0]}]");
+            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"Not authorized to access topics: [{topics[0]}]. You lack {operation} on the topic.");
     }
 
     // Browsers receive an event stream. Other clients, such as curl, receive one complete response.

@@ -50,7 +50,7 @@ internal sealed class SessionClients : IAsyncDisposable
         quick.TryAdd("default.api.timeout.ms", total);
         var options = AdminClientOptions.Parse(quick);
         (_admin, LoginName) = (new AdminClient(options, environment), user ?? options.Sasl.Username);
-        Flow = new FlowMonitor(_admin, environment.Time);
+        Flow = new FlowMonitor(_admin);
         Diagnoses = new DiagnosisCache(environment.Time);
         var reading = new Dictionary<string, string>(quick)
         {

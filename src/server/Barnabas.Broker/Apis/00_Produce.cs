@@ -213,6 +213,7 @@ internal sealed partial class ProduceApi(
             var minInSync = request.Acks == -1 ? MinInSyncReplicas.Of(image, topic, config.Current) : 0;
             // The handler owns the frame until the response is written, so the offset and epoch are assigned in place.
             var info = partition.Append(MemoryMarshal.AsMemory(records), -1, AppendOrigin.Client, minInSync, transaction, startsFlush: false);
+            context.Evidence?.Traffic.CountProduced(context, partition.TopicId, records.Length, info.LastOffset - info.FirstOffset + 1);
             result.BaseOffset = info.FirstOffset;
             result.LogAppendTimeMs = info.LogAppendTimeMs;
             result.LogStartOffset = info.LogStartOffset;

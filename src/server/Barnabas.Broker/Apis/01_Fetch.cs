@@ -208,6 +208,8 @@ internal sealed class FetchApi(
             var read = pass.Reads[i];
             if (read.Owner is { } owner)
                 context.DisposeWhenSent(owner);
+            if (read.Records.Length > 0 && !client.IsReplica)
+                context.Evidence?.Traffic.CountConsumed(context, pass.Partitions[i]!.TopicId, read.Records.Length);
             if (read.Records.Length > 0)
                 pass.Partitions[i]!.CountBytesOut(client.ReplicaId, read.Records.Length);
             else if (read.Error != ErrorCode.None)

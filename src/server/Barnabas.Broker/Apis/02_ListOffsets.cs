@@ -8,6 +8,7 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
+using ConsumerStep = Barnabas.Client.Admin.ConsumerStep;
 
 namespace Barnabas.Broker.Apis;
 
@@ -102,6 +103,8 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         try
         {
             var found = await FindAsync(partition!, requested.Timestamp, isolation, request.TimeoutMs, context.Cancellation);
+            if (request is { ReplicaId: -1, Topics.Count: <= ConsumerStarts.MaxTopicsPerRequest })
+                RecordSeek(context, partition!, requested.Timestamp);
             if (isEndUnknown && (found is null || requested.Timestamp == UnifiedLog.LatestTimestamp))
             {
                 result.ErrorCode = version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
@@ -122,6 +125,14 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         {
             result.ErrorCode = e.ErrorCode;
         }
+    }
+
+    private static void RecordSeek(RequestContext context, Partition partition, long timestamp)
+    {
+        if (timestamp is not (UnifiedLog.LatestTimestamp or UnifiedLog.EarliestTimestamp) || partition.Log.HighWatermark <= partition.Log.LogStartOffset)
+            return;
+        var step = timestamp == UnifiedLog.LatestTimestamp ? ConsumerStep.SoughtEnd : ConsumerStep.SoughtStart;
+        context.Evidence?.Consumers.Add(context, step, "", partition.TopicPartition.Topic, partition.TopicId);
     }
 
     private async ValueTask<TimestampedOffset?> FindAsync(

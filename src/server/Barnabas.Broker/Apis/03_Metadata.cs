@@ -10,6 +10,7 @@ using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
+using ConsumerStep = Barnabas.Client.Admin.ConsumerStep;
 
 namespace Barnabas.Broker.Apis;
 
@@ -68,7 +69,22 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
         var allowsCreation = AllowsCreation(context, request) && autoCreation.IsEnabled;
         foreach (var requested in request.Topics!)
             response.Topics.Add(WithOperations(context, request, DescribeRequestedTopic(image, describer, requested, created!, allowsCreation, context)));
+        if (response.Topics.Count <= ConsumerStarts.MaxTopicsPerRequest)
+            RecordUnresolved(context, response.Topics);
         return response;
+    }
+
+    private static void RecordUnresolved(RequestContext context, List<MetadataResponse.MetadataResponseTopic> topics)
+    {
+        foreach (var topic in topics)
+        {
+            if (topic is not { Name: { Length: > 0 } name })
+                continue;
+            if (topic.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
+                context.Evidence?.Consumers.Add(context, ConsumerStep.MissedTopic, "", name);
+            else if (topic.ErrorCode == ErrorCode.TopicAuthorizationFailed)
+                context.Evidence?.Consumers.Add(context, ConsumerStep.DeniedTopic, "", name);
+        }
     }
 
     protected override MetadataResponse ErrorResponse(RequestContext context, MetadataRequest request, KafkaException error)

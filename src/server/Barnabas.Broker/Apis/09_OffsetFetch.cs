@@ -1,6 +1,7 @@
 // OffsetFetch, versions 0-10 (several groups at once from 8, member epochs from 9, topic ids from 10).
 // Deviation: version 0, which Apache Kafka 4 dropped, is served from the coordinator, not from ZooKeeper.
 // Deviation: a partition that was added to a topic of the group has offset 0.
+// With the diagnostic tag, each group of the response has it too: one byte, which is 1 if ACLs hide some of its offsets.
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Requests;
@@ -9,6 +10,8 @@ using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
+using ConsumerStep = Barnabas.Client.Admin.ConsumerStep;
+using DiagnosticTag = Barnabas.Client.Admin.DiagnosticTag;
 
 namespace Barnabas.Broker.Apis;
 
@@ -24,9 +27,9 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, MetadataCatchUp cat
     protected override async ValueTask<OffsetFetchResponse?> HandleAsync(RequestContext context, OffsetFetchRequest request)
     {
         if (context.ApiVersion < FirstBatchedVersion)
-            return ToSingle(await FetchAsync(context, SingleGroup(request), request.RequireStable));
+            return ToSingle(await FetchAsync(context, SingleGroup(request), request));
 
-        return new() { Groups = await FanOut.SelectAsync(request.Groups, group => FetchAsync(context, group, request.RequireStable)) };
+        return new() { Groups = await FanOut.SelectAsync(request.Groups, group => FetchAsync(context, group, request)) };
     }
 
     protected override OffsetFetchResponse ErrorResponse(RequestContext context, OffsetFetchRequest request, KafkaException error) =>
@@ -37,7 +40,7 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, MetadataCatchUp cat
     private async Task<OffsetFetchResponse.OffsetFetchResponseGroup> FetchAsync(
         RequestContext context,
         OffsetFetchRequest.OffsetFetchRequestGroup group,
-        bool requireStable
+        OffsetFetchRequest request
     )
     {
         if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Group, group.GroupId))
@@ -61,7 +64,7 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, MetadataCatchUp cat
         try
         {
             response = await groups.ReadAsync(group.GroupId, shard =>
-                context.Memory.IsShort ? new() : Count(context, group, shard.Offsets.Fetch(group, requireStable))
+                context.Memory.IsShort ? new() : Count(context, group, shard.Offsets.Fetch(group, request.RequireStable))
             );
         }
         catch (KafkaException e)
@@ -72,13 +75,30 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, MetadataCatchUp cat
 
         if (usesIds && group.Topics is null)
             AddTopicIds(response);
-        if (group.Topics is null)
-            response.Topics.RemoveAll(topic => !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name, logIfDenied: false));
+        var hasHidden =
+            group.Topics is null
+            && response.Topics.RemoveAll(topic => !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name, logIfDenied: false)) > 0;
+        if (DiagnosticTag.IsIn(request.UnknownTaggedFields))
+            response.UnknownTaggedFields = DiagnosticTag.Write(writer => writer.Write(hasHidden));
+        else if (group.Topics is { Count: <= ConsumerStarts.MaxTopicsPerRequest } && response.ErrorCode == ErrorCode.None)
+            RecordStart(context, group.GroupId, response);
         foreach (var topic in denied)
             response.Topics.Add(Failed(topic, ErrorCode.TopicAuthorizationFailed));
         foreach (var topic in unknown ?? [])
             response.Topics.Add(Failed(topic, ErrorCode.UnknownTopicId));
         return response;
+    }
+
+    private void RecordStart(RequestContext context, string groupId, OffsetFetchResponse.OffsetFetchResponseGroup response)
+    {
+        if (context.Evidence?.Consumers is not { } consumers || !consumers.HasJoined(context, groupId))
+            return;
+        foreach (var topic in response.Topics.Where(topic => topic.Partitions.TrueForAll(partition => partition.ErrorCode == ErrorCode.None)))
+        {
+            var offsets = topic.Partitions.Select(partition => partition.CommittedOffset).Where(offset => offset >= 0).DefaultIfEmpty(-1);
+            if (metadata.Image.Topics.Find(topic.Name) is { } known)
+                consumers.Add(context, ConsumerStep.ReadOffsets, groupId, known.Name, known.Id, offsets.Aggregate((sum, offset) => unchecked(sum + offset)));
+        }
     }
 
     private static bool HasAllPartitions(MetadataImage image, OffsetFetchRequest.OffsetFetchRequestGroup group) =>

@@ -23,6 +23,12 @@ internal sealed class FindCoordinatorApi(MetadataCache metadata, AutoTopicCreati
 
     protected override async ValueTask<FindCoordinatorResponse?> HandleAsync(RequestContext context, FindCoordinatorRequest request)
     {
+        var only =
+            context.ApiVersion < FirstBatchedVersion ? request.Key
+            : request.CoordinatorKeys is [var first] ? first
+            : null;
+        if (request.KeyType == GroupKey && only is not null && context.Probe(AclOperation.Describe, ResourceType.Group, only))
+            context.Evidence?.Consumers.AddLookup(context, only);
         if (context.ApiVersion < FirstBatchedVersion)
         {
             var single = await FindAsync(context, request.KeyType, request.Key);

@@ -5,6 +5,7 @@ using Barnabas.Coordination.Groups;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
+using ConsumerStep = Barnabas.Client.Admin.ConsumerStep;
 
 namespace Barnabas.Broker.Apis;
 
@@ -18,6 +19,7 @@ internal sealed class JoinGroupApi(GroupCoordinatorService groups, RejectedReque
     protected override async ValueTask<JoinGroupResponse?> HandleAsync(RequestContext context, JoinGroupRequest request)
     {
         context.RequireGroup(AclOperation.Read, request.GroupId);
+        context.Evidence?.Consumers.Add(context, ConsumerStep.Joined, request.GroupId, "");
         if (request.SessionTimeoutMs < groups.Config.MinSessionTimeoutMs || request.SessionTimeoutMs > groups.Config.MaxSessionTimeoutMs)
         {
             var range = $"{groups.Config.MinSessionTimeoutMs} to {groups.Config.MaxSessionTimeoutMs} ms";

@@ -1,6 +1,6 @@
 // DescribeCluster, versions 0-2: brokers on a broker listener, controllers on a controller listener (KIP-919).
 // A controller listener requires ALTER on the cluster.
-// With the diagnostic tag and DESCRIBE on the cluster, a broker adds the recent rejections that the caller may see.
+// With the diagnostic tag and DESCRIBE on the cluster, a broker adds the evidence about its clients that the caller may see.
 // With the tag of ListenerCertificate and the same permission, it adds the certificates of its listeners.
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Requests;
@@ -16,7 +16,7 @@ internal sealed class DescribeClusterApi(
     BrokerIdentity identity,
     MetadataCache metadata,
     Func<int?> activeController,
-    RejectedRequests rejected,
+    ClientEvidence evidence,
     Func<IEnumerable<ListenerCertificate>> certificates
 ) : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, ListenerKind.Any)
 {
@@ -39,8 +39,11 @@ internal sealed class DescribeClusterApi(
         var response = new DescribeClusterResponse { ClusterId = identity.ClusterId, EndpointType = served };
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = context.AuthorizedClusterOperations();
-        if (DiagnosticTag.IsIn(request.UnknownTaggedFields) && context.Probe(AclOperation.Describe, ResourceType.Cluster, AclBinding.ClusterName))
-            response.UnknownTaggedFields = Rejection.ToTags(rejected.DescribeFor(context));
+        if (
+            BrokerEvidence.ReadRequest(request.UnknownTaggedFields) is { } topics
+            && context.Probe(AclOperation.Describe, ResourceType.Cluster, AclBinding.ClusterName)
+        )
+            response.UnknownTaggedFields = evidence.DescribeFor(context, image.Topics, topics).ToTags();
         if (
             DiagnosticTag.IsIn(request.UnknownTaggedFields, ListenerCertificate.Tag)
             && context.Probe(AclOperation.Describe, ResourceType.Cluster, AclBinding.ClusterName)

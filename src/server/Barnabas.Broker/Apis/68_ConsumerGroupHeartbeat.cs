@@ -7,6 +7,7 @@ using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
+using ConsumerStep = Barnabas.Client.Admin.ConsumerStep;
 
 namespace Barnabas.Broker.Apis;
 
@@ -21,9 +22,14 @@ internal sealed class ConsumerGroupHeartbeatApi(GroupProtocols protocols, GroupC
             return new() { ErrorCode = ErrorCode.UnsupportedVersion };
         if (!context.IsAuthorized(AclOperation.Read, ResourceType.Group, request.GroupId))
             return new() { ErrorCode = ErrorCode.GroupAuthorizationFailed, ErrorMessage = ErrorCodes.Message(ErrorCode.GroupAuthorizationFailed) };
+        if (request.MemberEpoch == 0)
+            context.Evidence?.Consumers.Add(context, ConsumerStep.Joined, request.GroupId, "");
         var unseen = request.SubscribedTopicNames?.Find(topic => !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic));
         if (unseen is not null)
+        {
+            context.Evidence?.Consumers.Add(context, ConsumerStep.DeniedTopic, request.GroupId, unseen);
             return new() { ErrorCode = ErrorCode.TopicAuthorizationFailed, ErrorMessage = ErrorCodes.Message(ErrorCode.TopicAuthorizationFailed) };
+        }
         var client = GroupRequests.ContextOf(context) with { TopicAccess = context.TopicAccess };
         return await groups.WriteAsync(request.GroupId, shard => shard.Consumer.Heartbeat(client, request));
     }

@@ -125,6 +125,7 @@ internal sealed class BrokerStartup(
             core.CreateDispatcher(apis, ListenerKind.Broker),
             core.CreateDispatcher(apis, ListenerKind.Controller),
             core.ConnectionQuotas,
+            core.RejectedRequests,
             Time,
             core.NetworkLogger
         );

@@ -132,6 +132,7 @@ public sealed class ControllerNode : IAsyncDisposable
             dispatcher,
             dispatcher,
             core.ConnectionQuotas,
+            core.RejectedRequests,
             core.Environment.Time,
             core.NetworkLogger
         );

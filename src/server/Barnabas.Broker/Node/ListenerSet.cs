@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Requests;
 using Barnabas.Broker.Security;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Image;
@@ -21,8 +22,10 @@ internal sealed class ListenerSet : IAsyncDisposable
     private readonly List<ListenerSecurity> _security = [];
     private readonly List<NodeEndpoint> _brokerEndpoints = [];
     private readonly List<NodeEndpoint> _controllerEndpoints = [];
+    private readonly RejectedRequests _rejected;
 
-    private ListenerSet(long requestMemoryBytes) => (_brokerRequestMemory, _controllerRequestMemory) = (new(requestMemoryBytes), new(requestMemoryBytes));
+    private ListenerSet(long requestMemoryBytes, RejectedRequests rejected) =>
+        (_brokerRequestMemory, _controllerRequestMemory, _rejected) = (new(requestMemoryBytes), new(requestMemoryBytes), rejected);
 
     public IReadOnlyList<Listener> Listeners => _listeners;
 
@@ -50,11 +53,12 @@ internal sealed class ListenerSet : IAsyncDisposable
         IFrameHandler broker,
         IFrameHandler controller,
         ConnectionQuotas quotas,
+        RejectedRequests rejected,
         TimeProvider time,
         ILogger logger
     )
     {
-        var set = new ListenerSet(MemoryBudgets.OfProcess.Requests(config));
+        var set = new ListenerSet(MemoryBudgets.OfProcess.Requests(config), rejected);
         quotas.ProtectedListeners = ProtectedListeners(config);
         try
         {
@@ -212,6 +216,7 @@ internal sealed class ListenerSet : IAsyncDisposable
             MaxRequestBytes = config.SocketRequestMaxBytes,
             MaxIdle = config.GetInterval("connections.max.idle.ms"),
             RequestMemory = isBroker ? _brokerRequestMemory : _controllerRequestMemory,
+            OnLoginFailed = isBroker ? _rejected.AddLogin : null,
         };
         var listener = await Listener.ReserveAsync(
             endpoint.ListenerName,

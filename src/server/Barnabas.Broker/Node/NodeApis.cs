@@ -140,7 +140,7 @@ internal static class NodeApis
                 core.Identity,
                 metadata,
                 () => core.Quorum.Raft.LeaderAndEpoch.LeaderId,
-                core.RejectedRequests,
+                core.Evidence,
                 () => core.BrokerListeners?.Certificates ?? []
             ),
             new DescribeConfigsApi(core.Identity, metadata, core.DynamicConfig, core.LogLevels)

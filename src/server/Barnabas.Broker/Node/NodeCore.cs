@@ -89,7 +89,7 @@ internal sealed class NodeCore
         Identity = new BrokerIdentity(config.NodeId, clusterId);
         Logger = environment.Loggers.CreateLogger("Barnabas.Broker");
         NetworkLogger = environment.Loggers.CreateLogger("Barnabas.Network");
-        RejectedRequests = new RejectedRequests(environment.Time, Logger);
+        Evidence = new ClientEvidence(environment.Time, Logger);
         Services = services;
         Logs = logs;
         DirectoryAge = DirectoryAge.Of(config, logs, environment.Disk, isNew);
@@ -129,7 +129,9 @@ internal sealed class NodeCore
 
     public ILogger NetworkLogger { get; }
 
-    public RejectedRequests RejectedRequests { get; }
+    public ClientEvidence Evidence { get; }
+
+    public RejectedRequests RejectedRequests => Evidence.Rejections;
 
     /// <summary>The listeners of a broker. They are set before the first of them accepts a connection.</summary>
     public ListenerSet? BrokerListeners { get; set; }
@@ -242,7 +244,7 @@ internal sealed class NodeCore
 
     /// <summary>Creates the request dispatcher for one kind of listener.</summary>
     public RequestDispatcher CreateDispatcher(ApiRegistry apis, ListenerKind kind) =>
-        new(apis, kind, Authorizer, Quotas.Request, HandlerMemory, RequestMetrics, Tracing, Environment.Time, Logger) { Rejections = RejectedRequests };
+        new(apis, kind, Authorizer, Quotas.Request, HandlerMemory, RequestMetrics, Tracing, Environment.Time, Logger) { Evidence = Evidence };
 
     /// <summary>Waits for a task, or throws if the node's metadata log fails first.</summary>
     /// <exception cref="Protocol.KafkaException">The node cannot follow its metadata log.</exception>

@@ -4,50 +4,58 @@ using Barnabas.Configuration;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Transport;
+using Barnabas.Transport.Server;
 using Microsoft.Extensions.Logging;
+using static Barnabas.Broker.Requests.ClientEvidence;
 
 namespace Barnabas.Broker.Requests;
 
 /// <summary>
 /// Logs the writes and joins that need a remedy, and keeps the recent ones for the console and the diagnosis. Many programs never check their results. It also
-/// keeps the recent denials, which the authorizer logs. Thread-safe.
+/// keeps the recent denials and failed logins, which are logged elsewhere. Thread-safe.
 /// </summary>
 internal sealed class RejectedRequests(TimeProvider time, ILogger logger)
 {
     private const int MaxEntries = 20;
-    private const int MaxTextLength = 300;
-    private const string HiddenClient = "(hidden without Alter on the cluster)";
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(5);
 
-    // Denials have separate limits, so that they cannot displace the other entries.
+    // Denials and logins have separate limits, so that they cannot displace the other entries.
     private readonly LogLimiter<Key> _limiter = new(time, MaxEntries);
     private readonly LogLimiter<Key> _denialLimiter = new(time, MaxEntries);
+    private readonly LogLimiter<Key> _loginLimiter = new(time, MaxEntries);
+    private readonly List<Entry> _logins = [];
     private readonly List<Entry> _recent = [];
     private readonly List<Entry> _denials = [];
 
     /// <summary>The log messages of the last five minutes, newest first.</summary>
     public IReadOnlyList<string> Recent() => [.. Unexpired(_recent).Select(entry => entry.Text)];
 
-    /// <summary>
-    /// The rejections and denials of the last five minutes, for the resources that the caller may describe. A client of another principal is identified only
-    /// to a caller that may alter the cluster, and therefore its ACLs.
-    /// </summary>
-    public List<Rejection> DescribeFor(RequestContext caller)
-    {
-        var isAdministrator = caller.Probe(AclOperation.Alter, ResourceType.Cluster, AclBinding.ClusterName);
-        return
+    /// <summary>The rejections, denials and failed logins of the last five minutes, for the resources that the caller may describe.</summary>
+    public List<Rejection> DescribeFor(EvidenceReader caller) =>
         [
-            .. from entry in Unexpired(_recent).Concat(Unexpired(_denials))
-            // The ACLs of a name that was shortened or escaped are unknown.
-            where isAdministrator || (entry.Key.Name.Length < MaxTextLength && !entry.Key.Name.Contains('?', StringComparison.Ordinal))
-            where caller.Probe(AclOperation.Describe, entry.Rejection.Type, entry.Key.Name)
-            select entry.Rejection with
+            .. from entry in Unexpired(_recent).Concat(Unexpired(_denials)).Concat(Unexpired(_logins))
+            let rejection = entry.Rejection
+            where rejection.Type == ResourceType.Cluster || caller.MayDescribe(rejection.Type, rejection.Name)
+            let isIdentified = caller.MayIdentify(entry.Key.Principal)
+            select rejection with
             {
-                Client = isAdministrator || entry.Key.Principal == caller.Principal.ToString() ? entry.Rejection.Client : HiddenClient,
+                Client = isIdentified ? rejection.Client : Rejection.Hidden,
+                Detail = isIdentified || rejection.Kind != RejectionKind.Login ? rejection.Detail : Rejection.Hidden,
                 AgeMs = (long)time.GetElapsedTime(entry.At).TotalMilliseconds,
             },
         ];
+
+    /// <summary>Keeps a connection that could not start a session. It has neither a principal nor a client ID.</summary>
+    public void AddLogin(ServerConnection connection, LoginFailure failure)
+    {
+        var (kind, error) = failure.IsMismatch
+            ? (RejectionKind.ProtocolMismatch, ErrorCode.IllegalSaslState)
+            : (RejectionKind.Login, ErrorCode.SaslAuthenticationFailed);
+        var reason = Printable(failure.Reason).TrimEnd('.');
+        var key = new Key(connection.RemoteEndPoint.Address, "", reason, connection.ListenerName, error);
+        if (_loginLimiter.TryAcquire(key))
+            Keep(_logins, key, new(kind, ResourceType.Cluster, key.Name, error, key.Address.ToString(), reason, ""), "");
     }
 
     public void AddWrite(RequestContext context, string topic, ErrorCode error, string? message) => Add(context, RejectionKind.Write, topic, error, message);
@@ -65,7 +73,7 @@ internal sealed class RejectedRequests(TimeProvider time, ILogger logger)
     private static Key KeyOf(RequestContext context, string name, ErrorCode error) =>
         new(context.ClientAddress, Printable(context.Principal.ToString()), Printable(context.ClientId ?? ""), Printable(name), error);
 
-    private static string Describe(Key key) => $"'{key.ClientId}' ({key.Principal} at {key.Address})";
+    private static string Describe(Key key) => new ClientIdentity(key.ClientId, key.Principal, key.Address.ToString()).ToString();
 
     private void Add(RequestContext context, RejectionKind kind, string name, ErrorCode error, string? message)
     {
@@ -117,8 +125,6 @@ internal sealed class RejectedRequests(TimeProvider time, ILogger logger)
             ErrorCode.GroupMaxSizeReached => "Raise group.max.size, or run fewer members.",
             _ => null,
         };
-
-    private static string Printable(string text) => string.Concat(text.Take(MaxTextLength).Select(c => char.IsControl(c) ? '?' : c));
 
     private readonly record struct Key(IPAddress Address, string Principal, string ClientId, string Name, ErrorCode Error);
 

@@ -41,13 +41,13 @@ public sealed partial class RequestContext
         if (logIfDenied && type is ResourceType.Topic or ResourceType.Group && IsOfProducerOrConsumer && _keptDenials < MaxKeptDenials)
         {
             _keptDenials++;
-            Rejections?.AddDenial(this, operation, type, name);
+            Evidence?.Rejections.AddDenial(this, operation, type, name);
         }
         return false;
     }
 
-    /// <summary>Receives the denials that keep a client from producing or consuming.</summary>
-    internal RejectedRequests? Rejections { get; init; }
+    /// <summary>Receives what a diagnosis needs to know about the request.</summary>
+    internal ClientEvidence? Evidence { get; init; }
 
     /// <summary>Whether this node has an authorizer that has not loaded its ACLs yet.</summary>
     internal bool IsAuthorizerLoading => _authorizer is { IsLoaded: false };

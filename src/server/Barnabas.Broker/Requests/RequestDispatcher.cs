@@ -31,8 +31,8 @@ internal sealed partial class RequestDispatcher(
     /// <summary>The permits for CPU-intensive requests.</summary>
     internal SemaphoreSlim CpuPermits { get; } = new CpuGate();
 
-    /// <inheritdoc cref="RequestContext.Rejections"/>
-    public RejectedRequests? Rejections { get; init; }
+    /// <inheritdoc cref="RequestContext.Evidence"/>
+    public ClientEvidence? Evidence { get; init; }
 
     public event Action<ServerConnection>? ConnectionClosed;
 
@@ -136,7 +136,7 @@ internal sealed partial class RequestDispatcher(
             {
                 Memory = new(memory, connection),
                 HeaderBytes = reader.Position,
-                Rejections = Rejections,
+                Evidence = Evidence,
             };
         }
         catch (MalformedMessageException e)

@@ -67,7 +67,10 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
                     return Handshake(connection, session, frame.Memory);
             case var key:
                 frame.Dispose();
-                throw new FrameException($"Unexpected Kafka request of type {key} during SASL handshake.");
+                throw new FrameException($"Unexpected Kafka request of type {key} during SASL handshake.")
+                {
+                    Login = new("the listener requires a SASL login, but the client does not use SASL", IsMismatch: true),
+                };
         }
     }
 
@@ -132,7 +135,7 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         }
         catch (SaslException e)
         {
-            SecurityLogMessages.Failed(logger, "authentication", connection.RemoteEndPoint, connection.ListenerName, e.Message);
+            ReportFailure(connection, "authentication", e.Message);
             await Task.Delay(listener().FailureDelay, time, connection.Closed);
             throw new FrameException("authentication failed", e);
         }
@@ -150,7 +153,7 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         catch (SaslException e)
         {
             session.HasFailed = true;
-            SecurityLogMessages.Failed(logger, operation, connection.RemoteEndPoint, connection.ListenerName, e.Message);
+            ReportFailure(connection, operation, e.Message);
             var message = e.PeerMessage ?? $"Authentication failed during {operation} due to invalid credentials with SASL mechanism {session.Mechanism}";
             await Task.Delay(listener().FailureDelay, time, connection.Closed);
             var response = Respond(
@@ -201,15 +204,15 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
     private async ValueTask<IOutgoingFrame?> FailAsync(ServerConnection connection, SaslSession session, IOutgoingFrame response, string reason)
     {
         session.HasFailed = true;
-        SecurityLogMessages.Failed(
-            logger,
-            session.IsReauthenticating ? "re-authentication" : "authentication",
-            connection.RemoteEndPoint,
-            connection.ListenerName,
-            reason
-        );
+        ReportFailure(connection, session.IsReauthenticating ? "re-authentication" : "authentication", reason);
         await Task.Delay(listener().FailureDelay, time, connection.Closed);
         return new LastFrame(response, connection, reason);
+    }
+
+    private void ReportFailure(ServerConnection connection, string operation, string reason)
+    {
+        SecurityLogMessages.Failed(logger, operation, connection.RemoteEndPoint, connection.ListenerName, reason);
+        connection.Report(new(reason, IsMismatch: false));
     }
 
     private static ApiKey KeyOf(in Frame frame) => frame.Memory.Length >= 2 ? (ApiKey)BinaryPrimitives.ReadInt16BigEndian(frame.Memory.Span) : (ApiKey)(-1);

@@ -190,6 +190,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
             var records = ShareFetchRecords.Slice(data.Records, acquired[0].First, acquired[^1].Last);
             outcomes.Add(new ShareFetchOutcome(requested, null, records, acquired));
             share.Partition.TopicTraffic.CountOut(records.Length);
+            context.Evidence?.Traffic.CountConsumed(context, share.Partition.TopicId, records.Length);
             // The response now owns the records.
             context.DisposeWhenSent(data);
             data = null;

@@ -76,6 +76,62 @@ public sealed class ClusterCauseTests
         );
 
     [Fact]
+    public Task Without_a_majority_the_unreachable_brokers_lead_and_the_producer_is_not_blamed() =>
+        Scene.SimulateAsync(
+            async (scene, simulation) =>
+            {
+                await scene.CreateAsync(
+                    new NewTopic
+                    {
+                        Name = scene.Name,
+                        Assignments = new Dictionary<int, IReadOnlyList<int>> { [0] = [1, 2, 3] },
+                    }
+                );
+                await scene.ProduceAsync(1);
+                simulation.Cluster.Kill(2);
+                simulation.Cluster.Kill(3);
+                var first = (await scene.ExpectTopicAsync("no-controller")).Gaps[0];
+                Assert.Equal((Cause.BrokersUnreachable, "2, 3"), (first.Cause, first.Evidence["brokers"]));
+            },
+            nodes: 3
+        );
+
+    [Fact]
+    public Task A_consumer_that_leaves_at_once_and_one_that_resumes_at_the_end_are_told_apart() =>
+        Scene.SimulateAsync(
+            async (scene, _) =>
+            {
+                await scene.CreateAsync();
+                await scene.ProduceAsync(3);
+                await using (var once = scene.NewConsumer(scene.ConsumerOptions with { EnableAutoCommit = false, AutoOffsetReset = OffsetReset.Earliest }))
+                {
+                    while (once.Assignment.Count == 0)
+                        await once.PollAsync(TimeSpan.FromSeconds(0.1));
+                }
+                await scene.ExpectGroupAsync("left-without-commit");
+                await scene.CommitAsync(3);
+                await scene.JoinAsync();
+                await scene.ExpectGroupAsync("resumed-at-end");
+            }
+        );
+
+    [Fact]
+    public Task A_topic_names_its_busiest_producer_and_consumer() =>
+        Scene.SimulateAsync(
+            async (scene, _) =>
+            {
+                await scene.CreateAsync(partitions: 3);
+                scene.StartProducer();
+                await scene.JoinAsync(scene.ConsumerOptions with { ClientId = "billing" });
+                await scene.DelayAsync(10);
+                var snapshot = await scene.Reader.ReadTopicAsync(scene.Name, DiagnosisReader.DefaultWindow, default);
+                Assert.Equal([(true, "shop"), (false, "billing")], snapshot.Traffic.Select(one => (one.IsProducer, one.Client?.ClientId)));
+                Assert.InRange(snapshot.Traffic[0].RecordsPerSecond / (snapshot.Topics[0].Produced / 6.0), 0.8, 1.2);
+            },
+            nodes: 3
+        );
+
+    [Fact]
     public Task A_group_whose_offsets_topic_cannot_be_created_has_no_coordinator() =>
         Scene.SimulateAsync((scene, _) => scene.ExpectGroupAsync("coordinator-unavailable"), settings: "offsets.topic.replication.factor=3");
 

@@ -103,9 +103,10 @@ public sealed class ConsumerCauseTests
         await scene.ProduceAsync(3);
         await scene.ExpectTopicAsync("no-new-records no-consumers");
         await scene.JoinAsync(scene.ConsumerOptions with { AutoOffsetReset = OffsetReset.Latest, EnableAutoCommit = false });
-        await scene.ExpectGroupAsync("no-committed-offsets");
+        await scene.ExpectGroupAsync(scene.IsApacheKafka ? "no-committed-offsets" : "started-at-latest");
+        await scene.DelayAsync(1);
         await scene.JoinAsync(scene.ConsumerOptions with { AutoOffsetReset = OffsetReset.Latest, GroupId = $"{scene.Name}-committing" });
-        Assert.Equal(3L, (await scene.ExpectTopicAsync("no-new-records no-committed-offsets started-at-end")).Findings[2].Evidence["records"]);
+        await scene.ExpectTopicAsync($"no-new-records {(scene.IsApacheKafka ? "no-committed-offsets started-at-end" : "started-at-latest started-at-latest")}");
     }
 
     private static async Task OutsideTheLogAsync(Scene scene)

@@ -179,12 +179,71 @@ public sealed class DiagnoserTests
     }
 
     [Theory]
-    [InlineData("Read", "permission-denied")]
-    [InlineData("Write", "permission-denied no-committed-offsets")]
-    public void A_denial_hides_only_its_consequences(string operation, string expected)
+    [InlineData("Read", "billing", "permission-denied")]
+    [InlineData("Read", "intern", "no-committed-offsets")]
+    [InlineData("Write", "intern", "no-committed-offsets")]
+    public void A_denial_concerns_a_group_only_if_its_own_consumer_was_denied(string operation, string clientId, string expected)
     {
-        var denial = new Rejection(RejectionKind.Denial, ResourceType.Topic, "orders", ErrorCode.TopicAuthorizationFailed, "app", operation, "");
+        var client = new ClientIdentity(clientId, "User:app", "10.0.0.7").ToString();
+        var denial = new Rejection(RejectionKind.Denial, ResourceType.Topic, "orders", ErrorCode.TopicAuthorizationFailed, client, operation, "");
         Expect(expected, Snapshot(Group([Member]), Log(0, 10)) with { Rejections = [denial] });
+    }
+
+    [Fact]
+    public void A_failed_login_concerns_only_a_group_that_lacks_its_consumers()
+    {
+        Rejection[] login = [new(RejectionKind.Login, ResourceType.Cluster, "CLIENT", ErrorCode.SaslAuthenticationFailed, "10.0.0.9", "invalid", "")];
+        Expect("login-failed group-missing", Snapshot(new("billing", [new("Dead", [])])) with { Rejections = login });
+        Expect("started-at-end", Snapshot(Group([Member], 10), Log(0, 10)) with { Rejections = login });
+    }
+
+    [Fact]
+    public void A_missing_topic_belongs_to_the_group_that_its_client_contacted_closest_to_the_request()
+    {
+        var (contact, group) = (ConsumerStep.FoundGroup, "billing");
+        ConsumerEvent[] events =
+        [
+            new(contact, "a", "earlier", "", -1, 9000),
+            new(contact, "b", "foreign", "", -1, 1000),
+            new(contact, "a", group, "", -1, 1100),
+            new(ConsumerStep.MissedTopic, "a", "", "ordres", -1, 1000),
+        ];
+        Assert.Equal([group], events.Select(one => one.Group).Where(id => StartRules.TopicsOf(events, id, ConsumerStep.MissedTopic).Any()));
+    }
+
+    [Fact]
+    public void Offsets_that_were_not_read_are_no_lag_and_no_unavailable_coordinator()
+    {
+        ReadFailure[] failures = [new("the groups of broker 2", ErrorCode.RequestTimedOut, "") { Broker = 2 }];
+        var unread = Snapshot(Group([], 5), Log(0, 10) with { Earlier = null, Latest = null }) with { Failures = failures };
+        Expect("no-members-lag-unknown brokers-unreachable", unread);
+        Expect(
+            "brokers-unreachable unreadable",
+            unread with
+            {
+                Groups = [],
+                Failures = [new("group billing", ErrorCode.RequestTimedOut, "") { Group = "billing" }, .. failures],
+            }
+        );
+    }
+
+    [Fact]
+    public void A_member_whose_partitions_never_had_a_record_is_named() =>
+        Expect(
+            "member-without-records",
+            Snapshot(
+                Group([Member with { Assignment = [new("orders", 0)] }, Member with { Id = "n", Assignment = [new("orders", 1)] }], 10),
+                Log(0, 10),
+                Log(1, 0)
+            )
+        );
+
+    [Fact]
+    public void Traffic_that_no_broker_attributes_is_unidentified()
+    {
+        var slow = new ClientTraffic("orders", IsProducer: true, new("slow", "User:a", "10.0.0.1"), 1, 100);
+        var traffic = EvidenceClient.TrafficOf([new([], [], [slow], IsTrafficComplete: true), null], [("orders", 501)]);
+        Assert.Equal([slow with { Client = null, RecordsPerSecond = 500, BytesPerSecond = 0 }, slow], traffic);
     }
 
     [Fact]

@@ -47,6 +47,20 @@ public sealed class RejectionAccessTests
         Assert.NotEmpty(snapshot.Rejections!);
         Assert.All(snapshot.Rejections!, one => Assert.Equal(("orders", "(hidden without Alter on the cluster)"), (one.Name, one.Client)));
 
+        await RunAsync("admin", "console-producer --topic orders");
+        await RunAsync("admin", "console-producer --topic salaries");
+        await RunAsync("stranger", "topics list");
+        var (full, masked) = (await RunAsync("admin", explain), await RunAsync("monitor", explain));
+        Assert.Matches(@"(?s)A login from 127.0.0.1 .*producer 'console-producer' \(User:admin at 127.0.0.1\)", full);
+        Assert.Matches("(?s)A login from .*producer unidentified", masked);
+        Assert.DoesNotMatch("127.0.0.1|User:|stranger|salaries", masked);
+
+        await RunAsync("admin", "kafka-consumer-groups --group billing --topic salaries --reset-offsets --to-earliest --execute");
+        await RunAsync("admin", "acls --add --allow-principal User:monitor --operation Describe --group billing");
+        var hidden = await RunAsync("monitor", explainGroup);
+        Assert.StartsWith("UNKNOWN  The principal of this diagnosis may not describe some topics of group billing.", hidden, StringComparison.Ordinal);
+        Assert.DoesNotMatch("no committed offsets|salaries", hidden);
+
         Dictionary<string, string> Login(string user) =>
             new()
             {

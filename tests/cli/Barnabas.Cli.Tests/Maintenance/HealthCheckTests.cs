@@ -88,6 +88,15 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
+    public void A_broker_that_only_this_client_cannot_reach_is_unknown_and_its_partitions_are_not_offline()
+    {
+        var cluster = ClusterOf(3, Orders).WithBrokers(broker => broker with { IsLive = broker.Id != 1, IsUnreachable = broker.Id == 1 });
+        Assert.All([HealthChecks.FindProblems(cluster), NodeSafety.CheckStop(cluster, 3)], findings =>
+            Assert.True(findings is [{ Code: "broker-unreachable", IsUnknown: true, Severity: Severity.Critical, Nodes: [1] }])
+        );
+    }
+
+    [Fact]
     public void A_dedicated_controller_can_stop_only_if_a_majority_remains()
     {
         var cluster = ClusterOf(1) with { Quorum = ClusterOf(3).Quorum };

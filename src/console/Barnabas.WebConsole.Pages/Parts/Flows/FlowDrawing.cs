@@ -20,7 +20,7 @@ internal sealed class FlowDrawing
     private static readonly FlowKind[][] Columns =
     [
         [FlowKind.Origin],
-        [FlowKind.Producer, FlowKind.Source],
+        [FlowKind.Producer, FlowKind.Unidentified, FlowKind.Source],
         [FlowKind.Topic],
         [FlowKind.Group, FlowKind.Sink],
         [FlowKind.Target],

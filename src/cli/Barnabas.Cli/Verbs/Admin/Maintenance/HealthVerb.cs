@@ -35,12 +35,14 @@ internal sealed class HealthVerb : MaintenanceVerb
         int? nodeId = call.Has(_canStop) ? call.IntOf(_canStop) : null;
         var (cluster, findings) = nodeId is null ? await CheckAllAsync(snapshots, context.Stop) : await CheckAsync(snapshots, nodeId, context.Stop);
         if (nodeId is null && cluster is not null)
-            findings = [.. findings.Concat(await CheckDeadLetterQueuesAsync(admin, cluster, context.Stop)).OrderByDescending(finding => finding.Severity)];
-        if (nodeId is null && cluster is not null)
-            findings = [.. findings.Concat(await CheckCertificatesAsync(context, admin, cluster)).OrderByDescending(finding => finding.Severity)];
-        // A diagnosis of the consumers would only repeat a critical finding, after more timeouts.
-        if (nodeId is null && cluster is not null && !findings.Exists(finding => finding.Severity == Severity.Critical))
-            findings.AddRange(await CheckConsumersAsync(context, admin, cluster));
+        {
+            findings.AddRange(await CheckDeadLetterQueuesAsync(admin, cluster, context.Stop));
+            findings.AddRange(await CheckCertificatesAsync(context, admin, cluster));
+            // A diagnosis of the consumers would only repeat a critical finding, after more timeouts.
+            if (!findings.Exists(finding => finding.Severity == Severity.Critical))
+                findings.AddRange(await CheckConsumersAsync(context, admin, cluster));
+        }
+        findings = Finding.Sort(findings);
         var isGood = findings.TrueForAll(finding => finding.Severity == Severity.Info);
         var tiered = cluster is null || nodeId is not null ? [] : TieredTopic.List(cluster);
         if (call.Has(Json))
@@ -49,11 +51,12 @@ internal sealed class HealthVerb : MaintenanceVerb
         }
         else
         {
-            foreach (var line in TieredTopic.ToText(tiered))
+            var lines = findings.ToLookup(finding => finding.IsUnknown, FindingFormat.ToText);
+            foreach (var line in lines[true].Concat(TieredTopic.ToText(tiered)).Concat(lines[false]))
                 context.Out.WriteLine(line);
-            findings.ForEach(finding => context.Out.WriteLine(FindingFormat.ToText(finding)));
-            var not = isGood ? "" : "not ";
-            context.Out.WriteLine(nodeId is null ? $"The cluster is {not}healthy{Describe(cluster)}." : $"It is {not}safe to stop node {nodeId}.");
+            context.Out.WriteLine(
+                nodeId is null ? $"{Verdict(findings, isGood)}{Describe(cluster)}." : $"It is {(isGood ? "" : "not ")}safe to stop node {nodeId}."
+            );
         }
         return isGood ? 0 : 1;
     }
@@ -73,14 +76,17 @@ internal sealed class HealthVerb : MaintenanceVerb
         var (cluster, findings) = await checking;
         var ofPath = ClientPathChecks.Run(path, cluster).ToList();
         var isExplained = cluster is null && ofPath.Exists(finding => finding.Severity == Severity.Critical);
-        return (cluster, isExplained ? ofPath : [.. findings.Concat(ofPath).OrderByDescending(finding => finding.Severity)]);
+        return (cluster, isExplained ? ofPath : [.. ofPath, .. findings]);
     }
 
     private async Task<IEnumerable<Finding>> CheckCertificatesAsync(VerbContext context, AdminClient admin, ClusterState cluster)
     {
         try
         {
-            return CertificateChecks.Run(await new CertificateReader(admin, RequestTimeout).ReadAsync(cluster, context.Stop), context.Time.GetUtcNow());
+            var brokers = await new CertificateReader(admin, RequestTimeout).ReadAsync(cluster, context.Stop);
+            var certificates = from broker in brokers from certificate in broker.Certificates ?? [] select (broker.Node, certificate);
+            var unsupported = CertificateChecks.Unsupported(brokers.Where(broker => broker.Certificates is null).Select(broker => broker.Node));
+            return Finding.Sort([unsupported, .. CertificateChecks.Run([.. certificates], context.Time.GetUtcNow())]);
         }
         catch (KafkaException error)
         {
@@ -128,9 +134,14 @@ internal sealed class HealthVerb : MaintenanceVerb
         catch (KafkaException error)
         {
             const string remedy = "Check that the brokers and a majority of the controllers are running, and check --bootstrap-server and --command-config.";
-            return (null, [new(Severity.Critical, "unreadable", $"Failed to read the cluster's state: {error.Message}", remedy)]);
+            return (null, [Finding.Unknown(Severity.Critical, "unreadable", $"Failed to read the cluster's state: {error.Message}", remedy)]);
         }
     }
+
+    private static string Verdict(List<Finding> findings, bool isGood) =>
+        isGood ? $"The cluster is healthy{(findings.Exists(finding => finding.IsUnknown) ? " as far as it can be checked" : "")}"
+        : findings.Exists(finding => finding is { IsUnknown: false, Severity: > Severity.Info }) ? "The cluster is not healthy"
+        : "The cluster's health is unknown";
 
     private static string Describe(ClusterState? cluster) =>
         cluster is { Quorum: { } quorum }
@@ -145,6 +156,7 @@ internal sealed class HealthVerb : MaintenanceVerb
             if (nodeId is { } id)
                 json.WriteNumber("nodeId", id);
             json.WriteBoolean(nodeId is null ? "healthy" : "canStop", isGood);
+            json.WriteBoolean("complete", !findings.Exists(finding => finding.IsUnknown));
             json.WriteFindings(findings);
             if (tiered.Count > 0)
             {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Barnabas.Client.Admin;
 using Barnabas.Operations;
 using Barnabas.Operations.Diagnostics;
 using Barnabas.Server;
@@ -12,6 +13,7 @@ internal static class DiagnosisFormat
     {
         var lines = diagnosis
             .Findings.Concat(diagnosis.Gaps)
+            .OrderByDescending(one => one.Cause.IsUnread)
             .Select(one => $"{KindOf(one).ToUpperInvariant(), -9}{one.Problem}\n{"", -9}{one.Remedy}")
             .ToList();
         var subject = $"{snapshot.Kind.ToString().ToLowerInvariant()} {Explanation.Printable(snapshot.Name)}";
@@ -28,8 +30,12 @@ internal static class DiagnosisFormat
             );
         if (!snapshot.IsObserved)
             lines.Add("Progress was not observed.");
-        else if (snapshot.Topics.Sum(topic => topic.Produced) is > 0 and var produced)
+        else if (snapshot.Topics.Sum(topic => topic.Produced) is > 0 and var produced && snapshot.Topics.All(topic => topic.IsComplete))
             lines.Add($"Up to {produced} records were written in {snapshot.Seconds} s.");
+        if (snapshot.Traffic.Count > 0)
+            lines.AddRange(["Busiest clients:", .. snapshot.Traffic.Select(Describe)]);
+        if (snapshot is { Kind: SubjectKind.Topic, IsTrafficComplete: false })
+            lines.Add("Some clients may be unidentified: a broker does not report them to this principal, or has too many.");
         return string.Join('\n', lines);
     }
 
@@ -39,6 +45,7 @@ internal static class DiagnosisFormat
             json.WriteStartObject();
             json.WriteString(snapshot.Kind.ToString().ToLowerInvariant(), snapshot.Name);
             json.WriteNumber("observedSeconds", snapshot.Seconds);
+            json.WriteBoolean("complete", !diagnosis.Gaps.Any(gap => gap.Cause.IsUnread));
             Write(json, "findings", diagnosis.Findings);
             Write(json, "unknown", diagnosis.Gaps);
             json.WriteStartArray("offsets");
@@ -55,8 +62,42 @@ internal static class DiagnosisFormat
                 json.WriteEndObject();
             }
             json.WriteEndArray();
+            if (snapshot.Kind == SubjectKind.Topic)
+                Write(json, snapshot.Traffic);
             json.WriteEndObject();
         });
+
+    // The bytes of unidentified producers may be unknown.
+    private static string Describe(ClientTraffic traffic)
+    {
+        var (records, bytes) = ($"{traffic.RecordsPerSecond:N1} records/s", $"{traffic.BytesPerSecond:N0} bytes/s");
+        var rate =
+            !traffic.IsProducer ? bytes
+            : traffic.Client is null ? records
+            : $"{records}, {bytes}";
+        return $"  {RoleOf(traffic)} {Explanation.Printable(traffic.Client?.ToString() ?? "unidentified")}: {rate}";
+    }
+
+    private static string RoleOf(ClientTraffic traffic) => traffic.IsProducer ? "producer" : "consumer";
+
+    private static void Write(Utf8JsonWriter json, IEnumerable<ClientTraffic> clients)
+    {
+        json.WriteStartArray("clients");
+        foreach (var traffic in clients)
+        {
+            json.WriteStartObject();
+            json.WriteString("role", RoleOf(traffic));
+            json.WriteString("clientId", traffic.Client?.ClientId);
+            json.WriteString("principal", traffic.Client?.Principal);
+            json.WriteString("address", traffic.Client?.Address);
+            if (traffic.IsProducer)
+                json.WriteNumber("recordsPerSecond", Math.Round(traffic.RecordsPerSecond, 1));
+            if (traffic is not { IsProducer: true, Client: null })
+                json.WriteNumber("bytesPerSecond", Math.Round(traffic.BytesPerSecond));
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
 
     private static string KindOf(Explanation explanation) =>
         explanation.Cause.Kind switch

@@ -5,6 +5,7 @@ using Barnabas.Cli.Verbs.Admin.Maintenance;
 using Barnabas.Client.Admin;
 using Barnabas.Operations.Diagnostics;
 using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Explain;
 
@@ -64,9 +65,28 @@ internal sealed class ExplainVerb : MaintenanceVerb
         {
             var (url, tls) = Connection.ConnectOf(call, _connect, context.Time) ?? (new Uri(ConnectionOptions.DefaultConnectUrl), null);
             using var worker = new ConnectorReader(url, tls, RequestTimeout);
-            var clusterId = await worker.ReadClusterIdAsync(context.Stop);
-            var isOther = clusterId != (await admin.DescribeClusterAsync(timeout: RequestTimeout, cancellationToken: context.Stop)).ClusterId;
-            return await reader.ReadConnectorAsync(name, ReadStateAsync, window, context.Stop);
+            var isOther = false;
+            try
+            {
+                var clusterId = await worker.ReadClusterIdAsync(context.Stop);
+                ReadFailure[] failures = [];
+                try
+                {
+                    isOther = clusterId != (await admin.DescribeClusterAsync(timeout: RequestTimeout, cancellationToken: context.Stop)).ClusterId;
+                }
+                catch (KafkaException error)
+                {
+                    failures = [new("the cluster", error.ErrorCode, error.Message)];
+                }
+                var read = await reader.ReadConnectorAsync(name, ReadStateAsync, window, context.Stop);
+                return read with { Failures = [.. read.Failures.UnionBy(failures, failure => failure.Part)] };
+            }
+            catch (VerbException error) when (call.Has(Json))
+            {
+                var unread = new Diagnosis([], [Cause.Unreadable.With(("part", $"connector {name}"), ("detail", error.Message))], []);
+                context.Out.WriteLine(DiagnosisFormat.ToJson(new(SubjectKind.Connector, name), unread));
+                throw;
+            }
 
             async Task<ConnectorState?> ReadStateAsync(CancellationToken stop) =>
                 await worker.ReadAsync(name, stop) is { } state ? state with { HasOwnCluster = state.HasOwnCluster || isOther } : null;
