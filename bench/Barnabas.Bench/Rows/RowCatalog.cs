@@ -91,6 +91,7 @@ internal static class RowCatalog
         yield return new ConsoleSearchRow();
         yield return new SqlWindowRow();
         yield return new SqlQueryRow();
+        yield return new ApplyRow();
         foreach (var codec in (string[])["none", "lz4"])
             yield return new MirrorRow(codec);
         yield return new SchemaRegistryRow();

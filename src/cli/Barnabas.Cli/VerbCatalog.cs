@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Barnabas.Cli.Verbs;
 using Barnabas.Cli.Verbs.Admin;
 using Barnabas.Cli.Verbs.Admin.Acls;
+using Barnabas.Cli.Verbs.Admin.Apply;
 using Barnabas.Cli.Verbs.Admin.Cluster;
 using Barnabas.Cli.Verbs.Admin.Configs;
 using Barnabas.Cli.Verbs.Admin.ConsumerGroups;
@@ -123,6 +124,8 @@ internal static class VerbCatalog
             Commands: ["group", "topic", "connector"],
             BrokerPrecedesSubcommand: false
         ),
+        new("apply", null, "makes the cluster match a directory of YAML and connector files", () => new ApplyVerb(), BrokerPrecedesSubcommand: true),
+        new("export", null, "writes the cluster's resources as a directory for apply", () => new ExportVerb(), BrokerPrecedesSubcommand: true),
         new("configs", "kafka-configs", "shows and changes configurations", () => new ConfigsVerb(), ""),
         new("acls", "kafka-acls", "adds, removes and lists ACLs", () => new AclsVerb(), "topic"),
         new("delegation-tokens", "kafka-delegation-tokens", "creates, renews, expires and describes delegation tokens", () => new DelegationTokensVerb(), ""),

@@ -23,7 +23,7 @@ internal static class VerbHelp
             ]
         ),
         ("Groups", ["groups", "share-groups", "streams-groups", "streams-application-reset"]),
-        ("Settings", ["configs", "acls", "delegation-tokens", "features", "client-metrics"]),
+        ("Settings", ["apply", "export", "configs", "acls", "delegation-tokens", "features", "client-metrics"]),
         (
             "Nodes",
             [

@@ -50,6 +50,7 @@ internal static class ConnectRunner
         IReadOnlyList<NodeEndpoint> endpoints,
         string listener,
         string? pluginPath,
+        IReadOnlyDictionary<string, string> settings,
         Transport.ITransport transport,
         NodeLoggerFactory loggers
     )
@@ -67,7 +68,7 @@ internal static class ConnectRunner
         if (pluginPath is not null)
             PluginFailures.Contain(loggers.CreateLogger("Barnabas.Connect"));
         var bootstrapServers = string.Join(',', open.Select(endpoint => $"{endpoint.Host}:{endpoint.Port}"));
-        var properties = new Dictionary<string, string>
+        var properties = new Dictionary<string, string>(settings)
         {
             ["bootstrap.servers"] = bootstrapServers,
             ["group.id"] = "connect-cluster",

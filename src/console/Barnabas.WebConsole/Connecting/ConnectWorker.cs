@@ -47,10 +47,11 @@ internal sealed partial class ConnectWorker : IDisposable
     /// <param name="tls">The stores for HTTPS, or null for the system's trust store.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">Receives the reason why connectors are not shown.</param>
-    public ConnectWorker(Uri url, TlsContext? tls, TimeProvider time, ILogger logger)
+    /// <param name="timeouts">Replaces the short timeouts that suit pages.</param>
+    public ConnectWorker(Uri url, TlsContext? tls, TimeProvider time, ILogger logger, (TimeSpan Connect, TimeSpan Request)? timeouts = null)
     {
         (_time, _logger, _passwordKeys) = (time, logger, new PasswordKeys(this, time));
-        _http = WorkerHttpClient.Create(url, tls, ConnectTimeout, RequestTimeout);
+        _http = WorkerHttpClient.Create(url, tls, timeouts?.Connect ?? ConnectTimeout, timeouts?.Request ?? RequestTimeout);
     }
 
     /// <summary>Whether the last call of <see cref="ConnectorsAsync"/> found a worker of the cluster.</summary>
@@ -82,7 +83,11 @@ internal sealed partial class ConnectWorker : IDisposable
         using var response = await SendRequestAsync(request, stop);
         // Forwarding this status would make the pages ask the user to sign in.
         if (response.StatusCode == HttpStatusCode.Unauthorized)
-            throw new HttpRequestException("the worker requires valid credentials. Start barnabas console with --connect http://USER:PASSWORD@HOST:PORT.");
+            throw new HttpRequestException(
+                "the worker requires valid credentials. Start barnabas console with --connect http://USER:PASSWORD@HOST:PORT.",
+                null,
+                response.StatusCode
+            );
         var content = await response.Content.ReadAsByteArrayAsync(stop);
         try
         {

@@ -55,6 +55,8 @@ public sealed class ConnectionFileTests(BrokerFixture broker) : IClassFixture<Br
         ["kafka-verifiable-consumer @ --topic t --group-id g"] = false,
         ["kafka-verifiable-producer @ --topic t --max-messages 0"] = true,
         ["kafka-verifiable-share-consumer @ --topic t --group-id g"] = false,
+        ["apply @ PIPELINE"] = true,
+        ["export @ FOLDER/export"] = false,
         ["cluster health @"] = false,
         ["cluster decommission 9 @"] = true,
         ["dead-letters replay @ --topic t"] = true,
@@ -207,6 +209,7 @@ public sealed class ConnectionFileTests(BrokerFixture broker) : IClassFixture<Br
         using var offsets = new TemporaryFile("""{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}""");
         var line = tool.Replace(" @", options.Length > 0 ? " " + options : "", StringComparison.Ordinal)
             .Replace("OFFSETS", offsets.Path, StringComparison.Ordinal)
+            .Replace("PIPELINE", Path.Combine(Repository.Root, "samples", "plant", "topics.yaml"), StringComparison.Ordinal)
             .Replace("FOLDER", AppContext.BaseDirectory, StringComparison.Ordinal);
         return await VerbRun.RunWithConnectionFileAsync(path, line, new CancellationToken(canceled: true));
     }

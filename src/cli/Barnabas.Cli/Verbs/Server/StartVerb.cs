@@ -4,6 +4,7 @@ using Barnabas.Broker.Node;
 using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Cli.Verbs.Admin.Apply;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Cli.Verbs.Server.Proxy;
 using Barnabas.Cli.Verbs.Server.Registry;
@@ -12,6 +13,7 @@ using Barnabas.Client;
 using Barnabas.Client.Memory;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
+using Barnabas.Connect;
 using Barnabas.Connect.Errors;
 using Barnabas.Server;
 using Barnabas.Server.Container;
@@ -70,6 +72,11 @@ internal sealed class StartVerb : Verb
             defaultValue: "http://localhost:8081",
             metavar: "URL"
         );
+        var apply = parser.Value(
+            "--apply",
+            "Applies a directory, as barnabas apply does, and runs the worker and the registry if it needs them.",
+            metavar: "DIR"
+        );
         var proxyOptions = new EmbeddedProxyOptions(parser);
         var consoleOptions = new NodeConsoleOptions(parser);
         var inContainer = parser.Flag(
@@ -81,7 +88,12 @@ internal sealed class StartVerb : Verb
         var options = parser.Parse(arguments);
         if (options.Has(printConfig) && (!options.Has(inContainer) || options.IntOf(nodes) > 1))
             throw new VerbException("--print-config requires --in-container and a single node");
-        if (options.Has(registryListener) && !options.Has(schemaRegistry))
+        var directory = options.ValueOf(apply) is { } path ? new StartupApply(context, path) : null;
+        var (runsConnect, runsRegistry) = (
+            options.Has(connect) || directory?.NeedsConnect == true,
+            options.Has(schemaRegistry) || directory?.NeedsRegistry == true
+        );
+        if (options.Has(registryListener) && !runsRegistry && directory is null)
             throw new VerbException("--schema-registry-listener requires --schema-registry");
         var proxyProperties = proxyOptions.Read(options);
         ProcessThreading.DisableInlineCompletions();
@@ -99,6 +111,8 @@ internal sealed class StartVerb : Verb
         {
             if (isOnAllAddresses)
                 throw new VerbException("--nodes needs a --host that clients can connect to, such as this machine's name or address");
+            if (directory is not null)
+                throw new VerbException("--apply requires a single node; for a cluster, run barnabas apply after it has started");
             if (options.Has(connect))
                 throw new VerbException("--connect requires a single node; for a cluster, run connect-distributed.sh separately");
             if (options.Has(schemaRegistry))
@@ -120,16 +134,16 @@ internal sealed class StartVerb : Verb
                 workerUrl
             ).RunAsync();
         }
-        if (options.Has(connect))
+        if (runsConnect)
             ManagedRuntime.ExecIfNeeded(ConfigValue.SplitList(options.ValueOf(pluginPath) ?? ""));
         else if (options.Has(pluginPath))
             throw new VerbException("--plugin-path requires --connect");
         var container = options.Has(inContainer) ? ContainerHost.OfProcess() : null;
-        if (container is not null && options.Has(schemaRegistry))
+        if (container is not null && runsRegistry)
             SchemaRegistryVariables.RequireNone(container);
         if (container is not null && proxyProperties is not null)
             RestProxyVariables.RequireNone(container);
-        var embedsServices = options.Has(connect) || options.Has(schemaRegistry) || proxyProperties is not null;
+        var embedsServices = runsConnect || runsRegistry || directory is not null || proxyProperties is not null;
         var role = container is null || embedsServices ? ContainerRole.Broker : ContainerRoles.Detect(container, folder);
         if (role == ContainerRole.Console)
             consoleOptions.RequireNone(options);
@@ -140,6 +154,7 @@ internal sealed class StartVerb : Verb
         var setup = container is null ? null : ContainerStart.Read(container, role, folder);
         var properties = setup?.Properties ?? new(StringComparer.Ordinal);
         Overrides.Apply(properties, set);
+        directory?.AddAuthorizer(properties);
         var mayBeZooKeeper = role == ContainerRole.Unspecified && ContainerRoles.MayBeZooKeeper(properties);
         if (setup is not null)
         {
@@ -159,13 +174,13 @@ internal sealed class StartVerb : Verb
             : (await ContainerStart.ResolveBrokerAsync(context, setup, defaults), setup.Warning);
         var config = resolved ?? NodeConfiguration.Create(properties, defaults, JvmOptions.Current);
 
-        var (consolePart, connectPart, registryPart, proxyPart) = ("", "", "", "");
+        var (consolePart, connectPart, registryPart, proxyPart, applyPart) = ("", "", "", "", "");
         return await NodeRunner.RunAsync(
             context,
             config,
             setup is null ? "The command line" : "The container's configuration",
             setup is null ? new LogConsole(context.Error, LogLevel.Error, context.IsTerminal, context.BeginExit) : LogConsole.OfServer(context),
-            node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart + registryPart + proxyPart),
+            node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart + registryPart + proxyPart + applyPart),
             StartOthersAsync,
             setup is null ? new StatusLine(context) : null,
             warning
@@ -199,7 +214,7 @@ internal sealed class StartVerb : Verb
             // The embedded REST APIs have no authentication, so a secured node's container publishes them only on request.
             var isPublished = setup is not null && NodeConsoleAccess.Of(config) is { Notice: null };
             EmbeddedRegistry? registry = null;
-            if (options.Has(schemaRegistry))
+            if (runsRegistry)
             {
                 var listener = isPublished && !options.Has(registryListener) ? "http://:8081" : options.Required(registryListener);
                 (registry, var problem) = await EmbeddedRegistry.StartAsync(node.Endpoints, listener, clients, context.Stop);
@@ -233,16 +248,29 @@ internal sealed class StartVerb : Verb
                 consolePart = $"  console  does not run: {NodeConsoleAccess.DisabledReason}\n";
             }
             node.ServeAdditionalMetrics(() => ServiceMetrics.Of(others.ReadCertificates()));
-            if (options.Has(connect))
+            ConnectNode? worker = null;
+            if (runsConnect)
             {
                 var telemetry = WorkerTelemetry.StartOn(node, config, context.Time, loggers);
                 telemetry?.ExportCertificates(others.ReadCertificates);
                 others.Add(telemetry);
                 var listener = isPublished && !options.Has(connectListener) ? "http://:8083" : options.Required(connectListener);
-                var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, telemetry, loggers);
+                var settings = directory?.WorkerSettings() ?? [];
+                (worker, var problem) = await StartWorkerAsync(
+                    context,
+                    node,
+                    listener,
+                    options.ValueOf(pluginPath),
+                    settings,
+                    clients.Transport,
+                    telemetry,
+                    loggers
+                );
                 others.Add(worker);
                 connectPart = problem is null ? $"  connect  {options.Required(connectListener)}\n" : $"  connect  does not run: {problem}\n";
             }
+            if (directory is not null)
+                applyPart = await directory.RunAsync(node.Endpoints, worker?.Addresses.First(), registry?.Url, clients, context.Stop);
             return others;
         }
     }
@@ -294,11 +322,12 @@ internal sealed class StartVerb : Verb
 
     // A separate method, so that the web server is loaded only if it is used.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static async Task<(IAsyncDisposable? Worker, string? Problem)> StartWorkerAsync(
+    private static async Task<(ConnectNode? Worker, string? Problem)> StartWorkerAsync(
         VerbContext context,
         BrokerNode node,
         string listener,
         string? pluginPath,
+        Dictionary<string, string> settings,
         ITransport transport,
         WorkerTelemetry? telemetry,
         NodeLoggerFactory loggers
@@ -306,7 +335,7 @@ internal sealed class StartVerb : Verb
     {
         try
         {
-            var worker = await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, transport, loggers);
+            var worker = await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, settings, transport, loggers);
             telemetry?.ExportTaskStates(worker);
             return (worker, null);
         }

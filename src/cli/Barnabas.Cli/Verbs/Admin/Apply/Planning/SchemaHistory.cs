@@ -1,0 +1,75 @@
+using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
+
+namespace Barnabas.Cli.Verbs.Admin.Apply.Planning;
+
+/// <summary>The registered and the planned versions of subjects, against which schemas are parsed and compared. No I/O.</summary>
+internal sealed class SchemaHistory(ClusterSnapshot cluster)
+{
+    private readonly Dictionary<string, List<StoredSchema>> _subjects = cluster.Subjects.ToDictionary(pair => pair.Key, pair => pair.Value.Versions.ToList());
+    private readonly Dictionary<SchemaDefinition, string> _normalized = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>The versions of a subject in ascending order.</summary>
+    public List<StoredSchema> Of(string subject) => _subjects[subject];
+
+    public void Add(string subject, StoredSchema version) => _subjects[subject] = [.. _subjects[subject].Append(version).OrderBy(one => one.Version)];
+
+    public StoredSchema? Find(SchemaReference reference) => _subjects.GetValueOrDefault(reference.Subject)?.Find(one => one.Version == reference.Version);
+
+    /// <summary>Whether two schemas differ only in their spelling, which a registry does not preserve.</summary>
+    public bool AreEqual(SchemaDefinition first, SchemaDefinition second) =>
+        first.Type == second.Type
+        && first.References.ToHashSet().SetEquals(second.References)
+        && (first.Text == second.Text || Normalize(first) == Normalize(second));
+
+    /// <exception cref="InvalidSchemaException">The schema is malformed.</exception>
+    public ParsedSchema Parse(SchemaDefinition schema, bool validate)
+    {
+        var (resolved, names) = (new List<ResolvedReference>(), new HashSet<string>());
+        Resolve(schema);
+        return SchemaParser.Parse(schema.Type, schema.Text, resolved, validate);
+
+        void Resolve(SchemaDefinition referrer)
+        {
+            foreach (var reference in referrer.References.Where(reference => names.Add(reference.Name)))
+            {
+                SchemaParser.CheckReferenceLimits(names.Count, 0);
+                var target = Find(reference) ?? throw new InvalidSchemaException($"Version {reference.Version} of {reference.Subject} does not exist.");
+                Resolve(target.Schema);
+                resolved.Add(new(reference.Name, target.Schema.Text));
+            }
+        }
+    }
+
+    /// <summary>Describes the first violation of a compatibility level, or returns null.</summary>
+    /// <exception cref="InvalidSchemaException">An earlier version is malformed.</exception>
+    public string? FindIncompatibility(ParsedSchema schema, List<StoredSchema> earlier, string level, bool isLenient)
+    {
+        if (level == "NONE")
+            return null;
+        foreach (var version in level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? earlier : [earlier[^1]])
+        {
+            if (version.Schema.Type != schema.Type)
+                return $"The schema's type differs from that of version {version.Version}.";
+            var old = Parse(version.Schema, validate: false);
+            var backward = level.StartsWith("FORWARD", StringComparison.Ordinal) ? [] : schema.CheckCanRead(old, isLenient);
+            var forward = level.StartsWith("BACKWARD", StringComparison.Ordinal) ? [] : old.CheckCanRead(schema, isLenient);
+            if (backward.Concat(forward).FirstOrDefault() is { } violation)
+                return $"The schema is incompatible with version {version.Version} at the level {level}: {violation.Description}";
+        }
+        return null;
+    }
+
+    private string Normalize(SchemaDefinition schema)
+    {
+        try
+        {
+            return _normalized.TryGetValue(schema, out var known) ? known : _normalized[schema] = Parse(schema, validate: false).NormalizedText;
+        }
+        catch (InvalidSchemaException)
+        {
+            // Another registry may have accepted it. A new schema's error is reported when it is checked.
+            return schema.Text;
+        }
+    }
+}
