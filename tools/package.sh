@@ -50,7 +50,7 @@ lay_out() { # lay_out FOLDER
     README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
   tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"
   # Files are listed because tar fails if a concurrent build changes a directory that it is reading.
-  find templates/{connector,streams} samples/{clients,sensors} samples/fms/*.{json,md} samples/shop \
+  find templates/{connector,streams} samples/{clients,plant,sensors} samples/fms/*.{json,md} samples/shop \
     \( -name bin -o -name obj -o -name node_modules -o -name package-lock.json -o -name __pycache__ -o -path samples/shop/data \) -prune -o -type f -print \
     | tar -cf - -T - | tar -xf - -C "$1"
   # Listed by type, to omit the data and virtual environments that running the tutorial leaves in the directory.

@@ -10,7 +10,7 @@ public sealed partial class SqlGuideTests
         set -e
         cd "$1"
         ip link set lo up
-        ln -s "$2/bin" "$2/config" .
+        ln -s "$2/bin" "$2/config" "$2/samples" .
         export LOG_DIR=$1/logs XDG_STATE_HOME=$1/state PGHOST=$1/pg
         unset http_proxy HTTP_PROXY
         # Repeats a command until it prints the expected text.
@@ -38,14 +38,18 @@ public sealed partial class SqlGuideTests
         foreach (var (kind, text) in blocks.Select(block => (block.Groups["kind"].Value, block.Groups["text"].Value)))
         {
             var lines = text.Split('\n', 2);
-            if (kind == "properties")
-                await File.WriteAllTextAsync(Path.Combine(folder.Path, $"{lines[0]["name=".Length..]}.properties"), text);
+            if (kind is "properties" or "yaml")
+            {
+                var file = kind == "yaml" ? "topics.yaml" : $"{lines[0]["name=".Length..]}.properties";
+                Assert.Equal(text + "\n", await File.ReadAllTextAsync(Path.Combine(Distribution.Checkout, "samples", "plant", file)));
+                continue;
+            }
             if (text.StartsWith("mosquitto_pub", StringComparison.Ordinal))
                 script.AppendLine("""expect "curl -s localhost:8083/connectors/collect/status | grep -v waits_for | grep -o RUNNING | wc -l" 2""");
-            if (kind != "properties")
-                script.AppendLine(kind == "sh" ? text : $"expect {Quote(lines[0]["$ ".Length..])} {Quote(lines[1])}");
+            script.AppendLine(kind == "sh" ? text : $"expect {Quote(lines[0]["$ ".Length..])} {Quote(lines[1])}");
         }
 
+        script.AppendLine("""expect "bin/barnabas apply samples/plant --dry-run | tail -1" 'No changes.'""");
         string[] isolation = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
         var result = await Command.RunAsync(
             "unshare",
@@ -58,6 +62,6 @@ public sealed partial class SqlGuideTests
 
     private static string Quote(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    [GeneratedRegex(@"^```(?<kind>sh|properties|console)\n(?<text>.*?)\n```$", RegexOptions.Singleline | RegexOptions.Multiline)]
+    [GeneratedRegex(@"^```(?<kind>sh|yaml|properties|console)\n(?<text>.*?)\n```$", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Block();
 }

@@ -1,0 +1,7 @@
+topics:
+  readings:
+    config:
+      retention.ms: 30d
+  readings-rejected:
+  averages:
+  alerts:
