@@ -27,7 +27,9 @@ internal abstract class DirectoryVerb : Verb
     public sealed override Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var call = Parser.ParseOrHelp(arguments);
-        return call.ValuesOf(_directory) is [{ Length: > 0 } directory] ? RunAsync(context, call, directory) : throw Parser.Error("expected one directory");
+        return call.ValuesOf(_directory) is [{ Length: > 0 } directory] && !LookalikeCharacters.BeginsWithDash(directory)
+            ? RunAsync(context, call, directory)
+            : throw Parser.Error($"expected one directory, but got '{string.Join(' ', call.ValuesOf(_directory))}'");
     }
 
     protected abstract Task<int> RunAsync(VerbContext context, ArgumentSet call, string directory);

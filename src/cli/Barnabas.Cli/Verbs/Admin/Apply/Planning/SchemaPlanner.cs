@@ -21,7 +21,7 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         var subjects = wanted.Subjects.OrderBy(pair => pair.Key != Definitions.Registry).ToList();
         foreach (var (name, subject) in subjects)
         {
-            if (subject.Mode?.Value == ReadWrite)
+            if (subject.Mode?.Value == ReadWrite && (name == Definitions.Registry || IsReadOnly(name)))
                 SetMode(name, ReadWrite);
             Try(() => Configure(name, subject));
         }
@@ -198,9 +198,11 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
     private string? EffectiveMode(string name) =>
         _modes[Definitions.Registry] is "READONLY_OVERRIDE" and var all ? all : _modes[name] ?? _modes[Definitions.Registry];
 
+    private bool IsReadOnly(string name) => EffectiveMode(name) is "READONLY" or "READONLY_OVERRIDE";
+
     private void RequireWritable(string name, Place place)
     {
-        if (EffectiveMode(name) is "READONLY" or "READONLY_OVERRIDE")
+        if (IsReadOnly(name))
             throw place.Error($"The registry accepts no change in the mode {EffectiveMode(name)}. Set mode: READWRITE.");
     }
 
