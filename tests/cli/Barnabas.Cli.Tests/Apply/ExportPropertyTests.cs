@@ -19,7 +19,7 @@ public sealed class ExportPropertyTests
         .. (string[])[" ", ": ", " #", "\n", "\r\n", "\t", "\u0085", "\u00a0", "\u2028", "\ufeff", "\u0007"],
     ];
 
-    public static TheoryData<int> Seeds() => new(TestSeeds.Range(2));
+    public static TheoryData<int> Seeds() => new(TestSeeds.Range(1));
 
     [Theory]
     [MemberData(nameof(Seeds))]

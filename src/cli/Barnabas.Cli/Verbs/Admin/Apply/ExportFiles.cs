@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Barnabas.Cli.Verbs.Admin.Acls;
 using Barnabas.Cli.Verbs.Admin.Apply.Files;
 using Barnabas.Cli.Verbs.Admin.Apply.Planning;
+using Barnabas.Configuration.Providers;
 using Barnabas.Protocol.Acls;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
@@ -36,12 +37,15 @@ internal static partial class ExportFiles
         return files;
     }
 
-    /// <summary>The environment variables that replace secrets.</summary>
+    /// <summary>The environment variables that the exported connectors use.</summary>
     public static IEnumerable<string> Variables(ClusterSnapshot cluster) =>
-        from connector in Sorted(cluster.Connectors)
-        from setting in Sorted(connector.Value.Secrets.Config)
-        from name in SecretVariables.Replace(connector.Key, connector.Value.Secrets, setting.Key).Variables
-        select name;
+        cluster
+            .Connectors.SelectMany(pair => pair.Value.Secrets.Config.Keys.Select(key => SecretVariables.Replace(pair.Key, pair.Value.Secrets, key)))
+            .SelectMany(ConfigVariables.Find)
+            .Where(variable => variable.StartsWith("${env:", StringComparison.Ordinal) && !variable.Any(char.IsControl))
+            .Select(variable => variable["${env:".Length..^1])
+            .Distinct()
+            .Order(StringComparer.Ordinal);
 
     private static YamlMappingNode ToYaml(StoredTopic topic) =>
         Map(
@@ -117,7 +121,7 @@ internal static partial class ExportFiles
             (
                 "config",
                 Map(Sorted(connector.Secrets.Config).Where(pair => pair.Key != "name"), (key, _) =>
-                    Text(SecretVariables.Replace(name, connector.Secrets, key).Value)!
+                    Text(SecretVariables.Replace(name, connector.Secrets, key))!
                 )
             )
         );

@@ -30,7 +30,7 @@ internal static class ConnectorPlanner
         var secrets = keys.FindAll(key =>
             values.TryGetValue(key, out var value)
             && old.TryGetValue(key, out var current)
-            && (SecretVariables.IsMasked(current) || SecretVariables.Replace(name, stored.Secrets, key).Value == value)
+            && (SecretVariables.IsMasked(current) || SecretVariables.Replace(name, stored.Secrets, key) == value)
         );
         var changes = new List<Change>();
         if (keys.Count > secrets.Count)

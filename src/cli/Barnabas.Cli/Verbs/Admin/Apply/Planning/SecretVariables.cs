@@ -12,8 +12,8 @@ internal static partial class SecretVariables
     /// <summary>Whether a worker has returned a mask instead of a value.</summary>
     public static bool IsMasked(string value) => SecretText.IsMasked(value) || (value.Length >= 3 && !value.AsSpan().ContainsAnyExcept('*', '•'));
 
-    /// <returns>The value of a key without its secrets, and the names of the variables that replace them.</returns>
-    public static (string Value, List<string> Variables) Replace(string connector, ConnectorSecrets secrets, string key)
+    /// <summary>Returns the value of a key without its secrets.</summary>
+    public static string Replace(string connector, ConnectorSecrets secrets, string key)
     {
         var value = secrets.Config[key];
         // A JAAS entry that already has a variable was written to be shown.
@@ -22,14 +22,14 @@ internal static partial class SecretVariables
             key == "name" ? []
             : IsMasked(value) || (secrets.IsSecret(key) && !isTemplate) ? SecretText.FindLiterals(value)
             : SecretText.FindCredentials(value, isMessage: false);
-        var (text, names, next) = (new StringBuilder(), new List<string>(), 0);
+        var (text, count, next) = (new StringBuilder(), 0, 0);
         foreach (var range in ranges)
         {
-            names.Add($"{PartOf(connector, '-')}__{PartOf(key, '.')}{(names.Count == 0 ? "" : $"__{names.Count + 1}")}");
-            text.Append(value, next, range.Start.Value - next).Append("${env:").Append(names[^1]).Append('}');
+            var name = $"{PartOf(connector, '-')}__{PartOf(key, '.')}{(++count == 1 ? "" : $"__{count}")}";
+            text.Append(value, next, range.Start.Value - next).Append("${env:").Append(name).Append('}');
             next = range.End.Value;
         }
-        return (text.Append(value, next, value.Length - next).ToString(), names);
+        return text.Append(value, next, value.Length - next).ToString();
     }
 
     // Other names get a hash, so that a-b, a_b and A-b do not share a secret.
