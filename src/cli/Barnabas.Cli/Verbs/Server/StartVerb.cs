@@ -105,7 +105,7 @@ internal sealed class StartVerb : Verb
         if (options.IntOf(nodes) is < 1 or > LocalCluster.MaxNodes)
             throw new VerbException($"--nodes must be between 1 and {LocalCluster.MaxNodes}");
         LocalCluster.CheckFolder(folder, options.IntOf(nodes));
-        var workerUrl = options.Has(connect) || options.Has(connectListener) ? options.Required(connectListener) : null;
+        var workerUrl = runsConnect || options.Has(connectListener) ? options.Required(connectListener) : null;
         var isOnAllAddresses = options.Required(host) is "0.0.0.0" or "::" or "[::]";
         if (options.IntOf(nodes) > 1)
         {
