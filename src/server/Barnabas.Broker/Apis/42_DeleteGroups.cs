@@ -35,7 +35,7 @@ internal sealed class DeleteGroupsApi(GroupCoordinatorService groups, IShareGrou
             // Delete a share group's state first. If that fails, keep the group.
             if (await groups.WriteAsync(groupId, shard => shard.Share.BeginDeletion(groupId)) is { } state)
             {
-                var deleted = await shareState.DeleteAsync(state);
+                var deleted = await shareState.SendAsync(ShareStateOperations.Delete, state);
                 result.ErrorCode = deleted
                     .Results.SelectMany(topic => topic.Partitions)
                     .Select(partition => partition.ErrorCode)

@@ -13,7 +13,7 @@ internal sealed class InitializeShareGroupStateApi(ShareCoordinatorService coord
     protected override async ValueTask<InitializeShareGroupStateResponse?> HandleAsync(RequestContext context, InitializeShareGroupStateRequest request)
     {
         context.RequireCluster(AclOperation.ClusterAction);
-        return await coordinator.InitializeAsync(request);
+        return await coordinator.SendAsync(ShareStateOperations.Initialize, request);
     }
 
     protected override InitializeShareGroupStateResponse ErrorResponse(
@@ -21,23 +21,5 @@ internal sealed class InitializeShareGroupStateApi(ShareCoordinatorService coord
         InitializeShareGroupStateRequest request,
         KafkaException error
     ) =>
-        new()
-        {
-            Results =
-            [
-                .. request.Topics.Select(topic => new InitializeShareGroupStateResponse.InitializeStateResult
-                {
-                    TopicId = topic.TopicId,
-                    Partitions =
-                    [
-                        .. topic.Partitions.Select(partition => new InitializeShareGroupStateResponse.PartitionResult
-                        {
-                            Partition = partition.Partition,
-                            ErrorCode = error.ErrorCode,
-                            ErrorMessage = error.Message,
-                        }),
-                    ],
-                }),
-            ],
-        };
+        ShareStateOperations.Initialize.ErrorResponse(request, error);
 }

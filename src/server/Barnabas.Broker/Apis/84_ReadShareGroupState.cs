@@ -17,27 +17,9 @@ internal sealed class ReadShareGroupStateApi(ShareCoordinatorService coordinator
         HashSet<(Uuid, int)> seen = [];
         foreach (var topic in request.Topics)
             topic.Partitions.RemoveAll(partition => !seen.Add((topic.TopicId, partition.Partition)));
-        return await coordinator.ReadAsync(request);
+        return await coordinator.SendAsync(ShareStateOperations.Read, request);
     }
 
     protected override ReadShareGroupStateResponse ErrorResponse(RequestContext context, ReadShareGroupStateRequest request, KafkaException error) =>
-        new()
-        {
-            Results =
-            [
-                .. request.Topics.Select(topic => new ReadShareGroupStateResponse.ReadStateResult
-                {
-                    TopicId = topic.TopicId,
-                    Partitions =
-                    [
-                        .. topic.Partitions.Select(partition => new ReadShareGroupStateResponse.PartitionResult
-                        {
-                            Partition = partition.Partition,
-                            ErrorCode = error.ErrorCode,
-                            ErrorMessage = error.Message,
-                        }),
-                    ],
-                }),
-            ],
-        };
+        ShareStateOperations.Read.ErrorResponse(request, error);
 }

@@ -14,27 +14,9 @@ internal sealed class WriteShareGroupStateApi(ShareCoordinatorService coordinato
     protected override async ValueTask<WriteShareGroupStateResponse?> HandleAsync(RequestContext context, WriteShareGroupStateRequest request)
     {
         context.RequireCluster(AclOperation.ClusterAction);
-        return await coordinator.WriteAsync(request);
+        return await coordinator.SendAsync(ShareStateOperations.Write, request);
     }
 
     protected override WriteShareGroupStateResponse ErrorResponse(RequestContext context, WriteShareGroupStateRequest request, KafkaException error) =>
-        new()
-        {
-            Results =
-            [
-                .. request.Topics.Select(topic => new WriteShareGroupStateResponse.WriteStateResult
-                {
-                    TopicId = topic.TopicId,
-                    Partitions =
-                    [
-                        .. topic.Partitions.Select(partition => new WriteShareGroupStateResponse.PartitionResult
-                        {
-                            Partition = partition.Partition,
-                            ErrorCode = error.ErrorCode,
-                            ErrorMessage = error.Message,
-                        }),
-                    ],
-                }),
-            ],
-        };
+        ShareStateOperations.Write.ErrorResponse(request, error);
 }

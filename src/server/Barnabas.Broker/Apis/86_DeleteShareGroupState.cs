@@ -13,27 +13,9 @@ internal sealed class DeleteShareGroupStateApi(ShareCoordinatorService coordinat
     protected override async ValueTask<DeleteShareGroupStateResponse?> HandleAsync(RequestContext context, DeleteShareGroupStateRequest request)
     {
         context.RequireCluster(AclOperation.ClusterAction);
-        return await coordinator.DeleteAsync(request);
+        return await coordinator.SendAsync(ShareStateOperations.Delete, request);
     }
 
     protected override DeleteShareGroupStateResponse ErrorResponse(RequestContext context, DeleteShareGroupStateRequest request, KafkaException error) =>
-        new()
-        {
-            Results =
-            [
-                .. request.Topics.Select(topic => new DeleteShareGroupStateResponse.DeleteStateResult
-                {
-                    TopicId = topic.TopicId,
-                    Partitions =
-                    [
-                        .. topic.Partitions.Select(partition => new DeleteShareGroupStateResponse.PartitionResult
-                        {
-                            Partition = partition.Partition,
-                            ErrorCode = error.ErrorCode,
-                            ErrorMessage = error.Message,
-                        }),
-                    ],
-                }),
-            ],
-        };
+        ShareStateOperations.Delete.ErrorResponse(request, error);
 }

@@ -14,7 +14,7 @@ internal sealed class ReadShareGroupStateSummaryApi(ShareCoordinatorService coor
     protected override async ValueTask<ReadShareGroupStateSummaryResponse?> HandleAsync(RequestContext context, ReadShareGroupStateSummaryRequest request)
     {
         context.RequireCluster(AclOperation.ClusterAction);
-        return await coordinator.ReadSummaryAsync(request);
+        return await coordinator.SendAsync(ShareStateOperations.ReadSummary, request);
     }
 
     protected override ReadShareGroupStateSummaryResponse ErrorResponse(
@@ -22,23 +22,5 @@ internal sealed class ReadShareGroupStateSummaryApi(ShareCoordinatorService coor
         ReadShareGroupStateSummaryRequest request,
         KafkaException error
     ) =>
-        new()
-        {
-            Results =
-            [
-                .. request.Topics.Select(topic => new ReadShareGroupStateSummaryResponse.ReadStateSummaryResult
-                {
-                    TopicId = topic.TopicId,
-                    Partitions =
-                    [
-                        .. topic.Partitions.Select(partition => new ReadShareGroupStateSummaryResponse.PartitionResult
-                        {
-                            Partition = partition.Partition,
-                            ErrorCode = error.ErrorCode,
-                            ErrorMessage = error.Message,
-                        }),
-                    ],
-                }),
-            ],
-        };
+        ShareStateOperations.ReadSummary.ErrorResponse(request, error);
 }

@@ -68,7 +68,7 @@ internal sealed class DescribeShareGroupOffsetsApi(
                 Topics = requested.Topics is { } topics ? Find(context, topics, described) : await FindAllAsync(context, requested.GroupId),
             };
             if (summary.Topics.Count > 0)
-                described.Topics.InsertRange(0, await DescribeAsync((await shareState.ReadSummaryAsync(summary)).Results));
+                described.Topics.InsertRange(0, await DescribeAsync((await shareState.SendAsync(ShareStateOperations.ReadSummary, summary)).Results));
             return described;
         }
         catch (KafkaException e)

@@ -34,7 +34,7 @@ internal sealed class DeleteShareGroupOffsetsApi(GroupProtocols protocols, Metad
     /// <summary>Deletes the topics' state in the share coordinator, then removes the successfully deleted topics from the group.</summary>
     private async Task<List<Topic>> DeleteAsync(DeleteShareGroupStateRequest delete)
     {
-        var deleted = (await shareState.DeleteAsync(delete)).Results.ConvertAll(topic =>
+        var deleted = (await shareState.SendAsync(ShareStateOperations.Delete, delete)).Results.ConvertAll(topic =>
         {
             var failed = topic.Partitions.Find(partition => partition.ErrorCode != ErrorCode.None);
             return TopicResult(metadata.Image.Topics.Find(topic.TopicId)?.Name ?? "", topic.TopicId, failed?.ErrorCode ?? ErrorCode.None);

@@ -12,7 +12,7 @@ internal sealed partial class SharePartition
         KafkaException? error = null;
         try
         {
-            var response = await _store.ReadAsync(
+            var response = await _store.SendAsync(ShareStateOperations.Read,
                 new ReadShareGroupStateRequest
                 {
                     GroupId = Key.GroupId,
@@ -113,7 +113,7 @@ internal sealed partial class SharePartition
 
     private async Task<KafkaException?> StoreAsync(ShareStateChange change)
     {
-        var response = await _store.WriteAsync(
+        var response = await _store.SendAsync(ShareStateOperations.Write,
             new WriteShareGroupStateRequest
             {
                 GroupId = Key.GroupId,

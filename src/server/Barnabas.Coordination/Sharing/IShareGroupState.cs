@@ -1,4 +1,4 @@
-using Barnabas.Protocol.Messages;
+using Barnabas.Protocol;
 
 namespace Barnabas.Coordination.Sharing;
 
@@ -8,18 +8,8 @@ namespace Barnabas.Coordination.Sharing;
 /// </summary>
 public interface IShareGroupState
 {
-    /// <summary>Initializes share partition state, or reinitializes it with a higher state epoch.</summary>
-    Task<InitializeShareGroupStateResponse> InitializeAsync(InitializeShareGroupStateRequest request);
-
-    /// <summary>Reads the state for a partition leader and fences earlier leaders.</summary>
-    Task<ReadShareGroupStateResponse> ReadAsync(ReadShareGroupStateRequest request);
-
-    /// <summary>Writes a state update.</summary>
-    Task<WriteShareGroupStateResponse> WriteAsync(WriteShareGroupStateRequest request);
-
-    /// <summary>Deletes the state.</summary>
-    Task<DeleteShareGroupStateResponse> DeleteAsync(DeleteShareGroupStateRequest request);
-
-    /// <summary>Reads the start offsets without modifying the state.</summary>
-    Task<ReadShareGroupStateSummaryResponse> ReadSummaryAsync(ReadShareGroupStateSummaryRequest request);
+    /// <summary>Runs one of the <see cref="ShareStateOperations"/>.</summary>
+    Task<TResponse> SendAsync<TRequest, TResponse, TData, TResult>(ShareStateOperation<TRequest, TResponse, TData, TResult> operation, TRequest request)
+        where TRequest : IRequest<TResponse>
+        where TResponse : IResponse, new();
 }

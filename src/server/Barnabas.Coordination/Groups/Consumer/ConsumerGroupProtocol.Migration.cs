@@ -29,7 +29,7 @@ internal sealed partial class ConsumerGroupProtocol
         records.Add(ConsumerGroupRecords.TargetEpoch(group.GroupId, from.GenerationId, 0));
         records.AddRange(members.Select(member => ConsumerGroupRecords.Current(group.GroupId, member)));
         foreach (var record in records)
-            Replay(group, record);
+            ChangeOf(record)?.Apply(group);
         classic.PrepareForUpgrade(from);
         foreach (var member in members)
             ScheduleSession(group.GroupId, member);

@@ -22,7 +22,7 @@ internal sealed class ShareStateInitializer(GroupCoordinatorService groups, ISha
         );
         try
         {
-            foreach (var topic in (await state.InitializeAsync(request)).Results)
+            foreach (var topic in (await state.SendAsync(ShareStateOperations.Initialize, request)).Results)
             {
                 foreach (var partition in topic.Partitions.Where(partition => partition.ErrorCode != ErrorCode.None))
                     errors[(topic.TopicId, partition.Partition)] = (partition.ErrorCode, partition.ErrorMessage);
