@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Barnabas.Configuration.JavaText;
 
 namespace Barnabas.Server;
 
@@ -11,9 +12,9 @@ internal sealed class TopicFilter
         Alternatives = text.Trim().Replace(',', '|').Replace(" ", "", StringComparison.Ordinal).Trim('"', '\'');
         try
         {
-            Pattern = new Regex($"^(?:{Alternatives})$", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
+            Pattern = new JavaRegex(Alternatives).Whole;
         }
-        catch (ArgumentException)
+        catch (FormatException)
         {
             throw new HostException($"{Alternatives} is an invalid regex.");
         }
@@ -21,6 +22,9 @@ internal sealed class TopicFilter
 
     /// <summary>The text, with its commas replaced by vertical bars.</summary>
     public string Alternatives { get; }
+
+    /// <summary>The alternatives as one Java regular expression for a whole name.</summary>
+    public string Anchored => $"^(?:{Alternatives})$";
 
     /// <summary>The regular expression, which matches whole topic names.</summary>
     public Regex Pattern { get; }

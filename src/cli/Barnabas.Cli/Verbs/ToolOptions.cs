@@ -4,6 +4,7 @@ using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Configuration;
+using Barnabas.Configuration.JavaText;
 
 namespace Barnabas.Cli.Verbs;
 
@@ -32,9 +33,9 @@ internal static class ToolOptions
         var text = options.Required(option);
         try
         {
-            return new Regex($"^(?:{text})$", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
+            return new JavaRegex(text).Whole;
         }
-        catch (ArgumentException error)
+        catch (FormatException error)
         {
             throw new VerbException($"{text} is not a valid regular expression: {error.Message}", error);
         }

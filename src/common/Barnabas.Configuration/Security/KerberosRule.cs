@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Barnabas.Configuration.Security.JavaText;
+using Barnabas.Configuration.JavaText;
 
 namespace Barnabas.Configuration.Security;
 

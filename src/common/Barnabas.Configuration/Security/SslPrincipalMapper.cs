@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Barnabas.Configuration.Security.JavaText;
+using Barnabas.Configuration.JavaText;
 
 namespace Barnabas.Configuration.Security;
 

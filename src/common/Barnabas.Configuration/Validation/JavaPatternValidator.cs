@@ -1,12 +1,11 @@
 using System.Text.RegularExpressions;
+using Barnabas.Configuration.JavaText;
 
 namespace Barnabas.Configuration.Validation;
 
 /// <summary>Validates and compiles Java regular expressions, with a match timeout.</summary>
 public sealed class JavaPatternValidator : ConfigValidator
 {
-    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
-
     /// <inheritdoc/>
     public override void EnsureValid(string name, object? value)
     {
@@ -20,24 +19,14 @@ public sealed class JavaPatternValidator : ConfigValidator
     public override string Describe() => "valid regex";
 
     /// <summary>Compiles a pattern that must match the entire input, like Java's <c>matches</c>.</summary>
-    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
-    public static Regex Whole(string pattern) => new($@"\A(?:{JavaPattern.Translate(pattern)})\z", RegexOptions.CultureInvariant, MatchTimeout);
+    /// <exception cref="FormatException">The pattern is invalid.</exception>
+    public static Regex Whole(string pattern) => new JavaRegex(pattern).Whole;
 
     /// <summary>Compiles a pattern that must match the entire input, like Java's <c>matches</c>.</summary>
     /// <param name="name">The configuration key, for error messages.</param>
     /// <param name="pattern">The pattern.</param>
     /// <exception cref="ConfigException">The pattern is invalid.</exception>
-    public static Regex Whole(string name, string pattern)
-    {
-        try
-        {
-            return Whole(pattern);
-        }
-        catch (ArgumentException error)
-        {
-            throw new ConfigException(name, pattern, "Invalid regular expression: " + error.Message);
-        }
-    }
+    public static Regex Whole(string name, string pattern) => JavaRegex.OfSetting(name, pattern).Whole;
 
     // A separate method, so that the regex library is loaded only if needed.
     private static void EnsureCompiles(string name, string pattern) => _ = Whole(name, pattern);

@@ -207,7 +207,7 @@ internal static class ConnectorValidation
         {
             return JavaPatternValidator.Whole(pattern).IsMatch(name);
         }
-        catch (ArgumentException)
+        catch (FormatException)
         {
             return false;
         }

@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Operations;
 using Barnabas.Operations.Health;
 using Barnabas.Protocol;
@@ -108,10 +108,10 @@ internal static class ScopeChecks
     {
         try
         {
-            _ = new Regex(text, RegexOptions.None, TimeSpan.FromSeconds(5));
+            _ = new JavaRegex(text);
             return true;
         }
-        catch (RegexParseException)
+        catch (FormatException)
         {
             return false;
         }

@@ -1,5 +1,5 @@
+using Barnabas.Configuration.JavaText;
 using Barnabas.Configuration.Security;
-using Barnabas.Configuration.Security.JavaText;
 using Barnabas.Tests.Support;
 
 namespace Barnabas.Configuration.Tests.Security;

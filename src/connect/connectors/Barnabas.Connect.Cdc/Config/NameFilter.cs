@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Barnabas.Configuration;
-using Barnabas.Configuration.Validation;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Connect.Config;
 
 namespace Barnabas.Connect.Cdc.Config;
@@ -16,7 +16,7 @@ internal sealed partial class NameFilter
     public NameFilter(string key, string list, bool excludes = false)
     {
         _expressions = [.. Separator().Split(list).Select(text => text.Trim().Replace(@"\,", ",", StringComparison.Ordinal)).Where(text => text.Length > 0)];
-        _patterns = Array.ConvertAll(_expressions, expression => JavaPatternValidator.Whole(key, "(?i)" + expression));
+        _patterns = Array.ConvertAll(_expressions, expression => JavaRegex.OfSetting(key, expression, ignoresCase: true).Whole);
         _excludes = excludes;
     }
 

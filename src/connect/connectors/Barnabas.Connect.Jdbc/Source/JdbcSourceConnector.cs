@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
-using Barnabas.Configuration.Validation;
+using Barnabas.Configuration;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
@@ -16,6 +18,7 @@ public sealed class JdbcSourceConnector : SourceConnector, IExtensibleConnector
 
     private static readonly string[] AllTypes = ["TABLE", "PARTITIONED TABLE", "VIEW", "MATERIALIZED VIEW", "FOREIGN TABLE"];
 
+    private readonly ConcurrentDictionary<string, JavaRegex?> _patterns = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private IReadOnlyList<IDatabaseDialectProvider> _dialects = [];
@@ -221,19 +224,24 @@ public sealed class JdbcSourceConnector : SourceConnector, IExtensibleConnector
             || IsMatch(pattern, table.Name)
         );
 
-    private static bool IsMatch(string pattern, string name)
+    private bool IsMatch(string pattern, string name)
     {
         // Most patterns are plain names, which avoids loading the regex engine.
         if (pattern.All(c => char.IsLetterOrDigit(c) || c == '_'))
             return pattern == name;
+        return _patterns.GetOrAdd(pattern, Compile)?.Matches(name) == true;
+    }
+
+    // An entry that does not compile is a plain name with metacharacters, unless it has a flag or a property. Ignoring those would read excluded tables.
+    private static JavaRegex? Compile(string pattern)
+    {
         try
         {
-            return JavaPatternValidator.Whole(pattern).IsMatch(name);
+            return JavaRegex.OfSetting("table.include.list or table.exclude.list", pattern);
         }
-        catch (ArgumentException)
+        catch (ConfigException) when (!pattern.Contains("(?", StringComparison.Ordinal) && !pattern.Contains(@"\p{", StringComparison.OrdinalIgnoreCase))
         {
-            // A plain name that contains regex metacharacters.
-            return false;
+            return null;
         }
     }
 }

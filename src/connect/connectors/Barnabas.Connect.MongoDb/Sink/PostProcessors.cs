@@ -1,5 +1,5 @@
 using Barnabas.Configuration;
-using Barnabas.Configuration.Validation;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.MongoDb.Documents;
@@ -124,8 +124,20 @@ internal static class PostProcessors
     {
         const string RulesKey = "field.renamer.regexp";
         var rules = ReadRules(values, RulesKey, "regexp", "pattern", "replace")
-            .ConvertAll(rule => (Path: JavaPatternValidator.Whole(RulesKey, rule[0]), Name: JavaPatterns.Anywhere(RulesKey, rule[1]), Replacement: rule[2]));
-        return (path, name) => rules.Where(rule => rule.Path.IsMatch(path)).Aggregate(name, (current, rule) => rule.Name.Replace(current, rule.Replacement));
+            .ConvertAll(rule => (Path: JavaRegex.OfSetting(RulesKey, rule[0]), Rename: ReplacerOf(rule[1], rule[2])));
+        return (path, name) => rules.Where(rule => rule.Path.Matches(path)).Aggregate(name, (current, rule) => rule.Rename(current));
+
+        static Func<string, string> ReplacerOf(string pattern, string replacement)
+        {
+            try
+            {
+                return JavaRegex.OfSetting(RulesKey, pattern).Replacer(replacement, replacesAll: true);
+            }
+            catch (FormatException error)
+            {
+                throw new ConfigException(RulesKey, replacement, "Invalid replacement: " + error.Message);
+            }
+        }
     }
 
     private static List<string[]> ReadRules(ConfigValues values, string key, params string[] fields) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Barnabas.Configuration;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.MongoDb.Connections;
@@ -41,7 +42,7 @@ internal sealed class SourceConfig
         if (StartupMode == "timestamp" && Values.GetString(SourceKeys.StartTime) is { Length: > 0 } start)
             StartTime = ParseStartTime(start);
         CopyPipeline = ReadPipeline(CopyKey("pipeline"));
-        CopyNamespaces = JavaPatterns.Anywhere(CopyKey("namespace.regex"), Values.GetString(CopyKey("namespace.regex")));
+        CopyNamespaces = JavaRegex.OfSetting(CopyKey("namespace.regex"), Values.GetString(CopyKey("namespace.regex"))).Anywhere;
         CopyMayUseDisk = Values.GetBoolean(CopyKey("allow.disk.use"));
 
         var maxPoll = Values.GetInt("poll.max.batch.size");

@@ -78,8 +78,8 @@ internal sealed class FlowSettings(
     public Dictionary<string, string> Checkpoints(IEnumerable<string> topics, MigrationScope scope) =>
         new(Connector(CheckpointConnector, topics))
         {
-            ["groups"] = scope.Groups?.Pattern.ToString() ?? ".*",
-            ["groups.exclude"] = scope.ExcludedGroups?.Pattern.ToString() ?? "",
+            ["groups"] = scope.Groups?.Anchored ?? ".*",
+            ["groups.exclude"] = scope.ExcludedGroups?.Anchored ?? "",
             ["refresh.groups.interval.seconds"] = "2",
             ["emit.checkpoints.interval.seconds"] = "1",
             ["sync.group.offsets.enabled"] = "true",

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Rest;
+using Barnabas.Configuration.JavaText;
 using Barnabas.Trogdor;
 using Barnabas.Trogdor.Rest;
 
@@ -105,11 +106,11 @@ internal sealed class CoordinatorClientVerb : Verb
     {
         try
         {
-            return new Regex($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
+            return new JavaRegex(pattern).Whole;
         }
-        catch (RegexParseException error)
+        catch (FormatException error)
         {
-            throw new VerbException($"Invalid task ID regular expression {pattern}: {error.Error}");
+            throw new VerbException($"Invalid task ID regular expression {pattern}: {error.Message}");
         }
     }
 

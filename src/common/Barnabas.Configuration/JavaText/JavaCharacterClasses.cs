@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 
-namespace Barnabas.Configuration.Security.JavaText;
+namespace Barnabas.Configuration.JavaText;
 
 /// <summary>The predefined classes of java.util.regex. Unlike .NET's, \d, \s and \w cover ASCII only.</summary>
 internal static class JavaCharacterClasses

@@ -2,13 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Barnabas.Configuration.Security.JavaText;
+namespace Barnabas.Configuration.JavaText;
 
 /// <summary>
 /// Translates a java.util.regex pattern into a .NET pattern with the same meaning. Every construct is parsed and rewritten, and anything else is
 /// rejected, so nothing can take on .NET's meaning by accident. Named groups become plain groups, which keeps Java's numbering. Single use.
 /// </summary>
-internal sealed partial class JavaPatternTranslator(string pattern)
+internal sealed partial class JavaPatternTranslator(string pattern, bool ignoresUnicodeCase)
 {
     private const string EndOfInput = @"(?:\z|(?=\r\n\z)|(?<!\r)(?=\n\z)|(?=[\r\u0085\u2028\u2029]\z))";
     private const string AfterWord = "(?<=[0-9A-Z_a-z])";
@@ -20,7 +20,7 @@ internal sealed partial class JavaPatternTranslator(string pattern)
     private readonly string _pattern = Quotation().Replace(pattern, match => match.Groups["text"].Success ? Quote(match.Groups["text"].Value) : match.Value);
     private int _at;
     private int _depth;
-    private bool _ignoresCase;
+    private bool _ignoresCase = ignoresUnicodeCase;
     private bool _dotMatchesAll;
 
     public int GroupCount { get; private set; }
@@ -45,11 +45,16 @@ internal sealed partial class JavaPatternTranslator(string pattern)
                 translated.Append('|');
             else if (TakeMatch(FlagGroup()) is { } flags)
                 SetFlags(flags.Groups["flags"].Value);
+            else if (TakeMatch(GreedyDot()) is { } dot)
+                translated.Append(TranslateGreedyDot(dot.Value[1]));
             else
                 translated.Append(ReadQuantifier(ReadAtom()));
         }
         return translated.ToString();
     }
+
+    // Connect matches patterns for each record. A loop over UTF-16 units is much faster than one over code points, but must not end within a surrogate pair.
+    private string TranslateGreedyDot(char quantifier) => (_dotMatchesAll ? @"[\s\S]" : @"[^\n\r\u0085\u2028\u2029]") + quantifier + @"(?![\uDC00-\uDFFF])";
 
     private string ReadQuantifier(string atom)
     {
@@ -214,7 +219,7 @@ internal sealed partial class JavaPatternTranslator(string pattern)
 
     private CodePointSet Literal(int codePoint) => Cased(CodePointSet.Range(codePoint, codePoint));
 
-    private CodePointSet Cased(CodePointSet set) => _ignoresCase ? set.WithBothAsciiCases() : set;
+    private CodePointSet Cased(CodePointSet set) => !_ignoresCase ? set : ignoresUnicodeCase ? set.WithBothCases() : set.WithBothAsciiCases();
 
     private bool Sees(string text) => _pattern.AsSpan(_at).StartsWith(text, StringComparison.Ordinal);
 
@@ -245,6 +250,9 @@ internal sealed partial class JavaPatternTranslator(string pattern)
 
     [GeneratedRegex(@"\G(?:[*+?]|\{[0-9]+(?:,[0-9]*)?\})")]
     private static partial Regex Quantifier();
+
+    [GeneratedRegex(@"\G\.[*+](?![?+])")]
+    private static partial Regex GreedyDot();
 
     [GeneratedRegex(@"\G\\(?:[1-9]|k<(?<name>[a-zA-Z][a-zA-Z0-9]*)>)")]
     private static partial Regex BackReference();

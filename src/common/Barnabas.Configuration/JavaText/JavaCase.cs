@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Barnabas.Configuration.Security.JavaText;
+namespace Barnabas.Configuration.JavaText;
 
 /// <summary>The /L and /U options of principal rules. Java applies Unicode's full case mappings, whereas .NET maps one character to one.</summary>
 internal static class JavaCase

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Barnabas.Configuration.Security.JavaText;
+namespace Barnabas.Configuration.JavaText;
 
 /// <summary>A set of Unicode code points. Java's character classes match code points, whereas .NET's match UTF-16 code units. Immutable.</summary>
 internal sealed class CodePointSet
@@ -51,6 +51,17 @@ internal sealed class CodePointSet
     /// <summary>Adds the other case of ASCII letters, which is all that Java's (?i) does.</summary>
     public CodePointSet WithBothAsciiCases() =>
         new([.. _ranges, .. Intersect(Ranges("AZaz"))._ranges.Select(range => (range.First ^ 0x20, range.Last ^ 0x20))]);
+
+    /// <summary>Adds the other case of all letters in the Basic Multilingual Plane.</summary>
+    public CodePointSet WithBothCases()
+    {
+        var others =
+            from range in Intersect(Range(0, char.MaxValue))._ranges
+            from point in Enumerable.Range(range.First, range.Last - range.First + 1)
+            from other in (int[])[char.ToUpperInvariant((char)point), char.ToLowerInvariant((char)point)]
+            select (other, other);
+        return new([.. _ranges, .. others]);
+    }
 
     /// <summary>A .NET pattern that matches one code point of the set and can take a quantifier.</summary>
     public string ToPattern()
