@@ -11,7 +11,7 @@ internal static class JsonFields
     public static void Write(Utf8JsonWriter json, string name, double value)
     {
         json.WritePropertyName(name);
-        json.WriteRawValue(JavaDouble.Format(value), skipInputValidation: true);
+        json.WriteRawValue(JavaDouble.ToText(value), skipInputValidation: true);
     }
 
     public static void Write(Utf8JsonWriter json, string name, ReadOnlyMemory<byte> value) => json.WriteBase64String(name, value.Span);

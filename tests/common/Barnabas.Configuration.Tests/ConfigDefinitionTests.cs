@@ -139,14 +139,4 @@ public sealed class ConfigDefinitionTests
             "Missing required configuration \"bootstrap.servers\" which has no default value.",
             Assert.Throws<ConfigException>(() => ConfigDefinitions.Producer.ValidateAll(new Dictionary<string, string>())).Message
         );
-
-    [Theory]
-    [InlineData(0.5, "0.5")]
-    [InlineData(2, "2.0")]
-    [InlineData(1.7976931348623157E308, "1.7976931348623157E308")]
-    [InlineData(0.0001, "1.0E-4")]
-    [InlineData(12345678, "1.2345678E7")]
-    [InlineData(1e7, "1.0E7")]
-    [InlineData(-0.001, "-0.001")]
-    public void A_double_is_written_as_Java_writes_it(double value, string text) => Assert.Equal(text, Validation.JavaDouble.ToText(value));
 }

@@ -84,12 +84,14 @@ public class PrimitiveTests
     [InlineData(0.00012, "1.2E-4")]
     [InlineData(9999999.0, "9999999.0")]
     [InlineData(10000000.0, "1.0E7")]
+    [InlineData(12345678.0, "1.2345678E7")]
     [InlineData(1.5e300, "1.5E300")]
+    [InlineData(double.MaxValue, "1.7976931348623157E308")]
     [InlineData(1e-5, "1.0E-5")]
     [InlineData(123456.789, "123456.789")]
     [InlineData(double.NaN, "NaN")]
     [InlineData(double.NegativeInfinity, "-Infinity")]
-    public void Doubles_are_formatted_as_in_Java(double value, string text) => Assert.Equal(text, JavaDouble.Format(value));
+    public void Doubles_are_formatted_as_in_Java(double value, string text) => Assert.Equal(text, JavaDouble.ToText(value));
 
     [Fact]
     public void NameCache_handles_slot_collisions()

@@ -11,7 +11,7 @@ public sealed class LayeringTests
     /// <summary>The allowed direct references of each project. New projects must be added explicitly.</summary>
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
-        ["Configuration"] = [],
+        ["Configuration"] = ["Protocol"],
         ["Protocol.Generator"] = [],
         ["Protocol"] = ["Protocol.Generator"],
         ["ObjectStores"] = ["Storage"],

@@ -55,7 +55,7 @@ public sealed partial class Producer<TKey, TValue> : IProducer<TKey, TValue>
             environment
         );
         var logger = environment.LoggerFactory.CreateLogger("Barnabas.Client.Producer");
-        _accumulator = new RecordAccumulator(options, environment.Random, logger);
+        _accumulator = new RecordAccumulator(options, _cluster.Time, environment.Random, logger);
         _transactions = options.TransactionalId is null ? null : new TransactionManager(_cluster, options, _accumulator, logger);
         _sender = new Sender(_cluster, options, _accumulator, _transactions, logger);
         _cluster.Metadata.Updated += OnMetadataUpdated;

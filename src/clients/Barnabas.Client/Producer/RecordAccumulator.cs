@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Client.Producer;
 
 /// <summary>Holds a producer's batches from the first append until their results are reported. Thread-safe.</summary>
-internal sealed class RecordAccumulator(ProducerOptions options, Random random, ILogger logger)
+internal sealed class RecordAccumulator(ProducerOptions options, TimeProvider time, Random random, ILogger logger)
 {
     // Each partition's open batch takes its full size, so a small share needs small batches.
     private const int BatchesPerShare = 256;
@@ -40,7 +40,7 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random, 
         };
 
     /// <summary>Wakes the sender loop.</summary>
-    public AsyncSignal Signal { get; } = new();
+    public Signal Signal { get; } = new(time);
 
     /// <summary>Whether a flush is in progress.</summary>
     public bool IsFlushing => Volatile.Read(ref _flushes) > 0;

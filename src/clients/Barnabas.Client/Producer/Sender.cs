@@ -45,7 +45,7 @@ internal sealed partial class Sender
         _startTimestamp = cluster.Time.GetTimestamp();
         _lingerMs = (long)options.Linger.TotalMilliseconds;
         _deliveryMs = (long)options.DeliveryTimeout.TotalMilliseconds;
-        _timer = cluster.Time.CreateTimer(static state => ((AsyncSignal)state!).Set(), accumulator.Signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = cluster.Time.CreateTimer(static state => ((Signal)state!).Set(), accumulator.Signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Milliseconds since the producer was created.</summary>

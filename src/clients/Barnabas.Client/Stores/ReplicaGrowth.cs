@@ -63,16 +63,16 @@ internal sealed class ReplicaGrowth : IAsyncDisposable
     /// <returns>Whether every partition has all its replicas in sync.</returns>
     private async Task<bool> TryAddReplicasAsync(CancellationToken stopping)
     {
-        int[] brokers = [.. (await _admin.DescribeClusterAsync(cancellationToken: stopping)).Nodes.Select(node => node.Id).Order()];
+        var racks = (await _admin.DescribeClusterAsync(cancellationToken: stopping)).Nodes.ToDictionary(node => node.Id, node => node.Rack);
         var partitions = (await _admin.DescribeTopicsAsync([_topic.Name], cancellationToken: stopping))[_topic.Name].Value.Partitions;
-        var factor = Math.Min(brokers.Length, _topic.ReplicationFactor);
+        var factor = Math.Min(racks.Count, _topic.ReplicationFactor);
         var extended = partitions.Where(one => one.Replicas.Count < factor).ToDictionary(one => new TopicPartition(_topic.Name, one.Partition), Extend);
         if (extended.Count > 0)
             (await _admin.AlterPartitionReassignmentsAsync(extended, cancellationToken: stopping)).ThrowIfAnyFailed();
         return partitions.All(one => one.InSyncReplicas.Count >= _topic.ReplicationFactor);
 
         IReadOnlyList<int>? Extend(PartitionDescription one) =>
-            [.. one.Replicas.Select(node => node.Id).Union(brokers.Skip(one.Partition % brokers.Length)).Union(brokers).Take(factor)];
+            ReplicaLists.Extend(one.Partition, one.Replicas.Select(node => node.Id), factor, racks.Keys.Order(), racks.GetValueOrDefault);
     }
 
     // The topic gets the value that the controller would store on a new one, so an operator's setting still takes precedence.

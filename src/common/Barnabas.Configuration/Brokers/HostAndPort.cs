@@ -43,7 +43,10 @@ public static class HostAndPort
     public static string Join(string host, int port) =>
         string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
 
-    /// <summary>Whether a host is a loopback name or address. Does not resolve it.</summary>
+    /// <summary>Whether a host always means the client's own machine. Names are not resolved: a machine's public name often maps to 127.0.1.1.</summary>
     public static bool IsLoopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+        IPAddress.TryParse(host, out var address)
+            ? IPAddress.IsLoopback(address)
+            : host.TrimEnd('.').ToUpperInvariant() is var name
+                && (name is "LOCALHOST" or "LOCALHOST.LOCALDOMAIN" || name.EndsWith(".LOCALHOST", StringComparison.Ordinal));
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Barnabas.Protocol;
 
 namespace Barnabas.Configuration.Validation;
 

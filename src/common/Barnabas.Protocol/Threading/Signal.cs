@@ -20,20 +20,14 @@ public sealed class Signal(TimeProvider time)
         }
     }
 
+    /// <summary>Waits until the signal is set.</summary>
+    public Task WaitAsync() => BeginWait()?.Task ?? Task.CompletedTask;
+
     /// <summary>Waits until the signal is set or the timeout expires.</summary>
     public async ValueTask WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        TaskCompletionSource waiter;
-        lock (_gate)
-        {
-            if (_set)
-            {
-                _set = false;
-                return;
-            }
-
-            _waiter = waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
+        if (BeginWait() is not { } waiter)
+            return;
 
         try
         {
@@ -54,6 +48,18 @@ public sealed class Signal(TimeProvider time)
         }
     }
 
-    /// <summary>Like <see cref="WaitAsync"/>, but returns instead of throwing on cancellation.</summary>
+    /// <summary>Like <see cref="WaitAsync(TimeSpan, CancellationToken)"/>, but returns instead of throwing on cancellation.</summary>
     public async ValueTask PauseAsync(TimeSpan pause, CancellationToken stopping) => await WaitAsync(pause, stopping).AsTask().Ended();
+
+    /// <summary>Registers the waiter, or consumes the signal and returns null if it is already set.</summary>
+    private TaskCompletionSource? BeginWait()
+    {
+        lock (_gate)
+        {
+            if (!_set)
+                return _waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _set = false;
+            return null;
+        }
+    }
 }

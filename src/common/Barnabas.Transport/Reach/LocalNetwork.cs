@@ -20,13 +20,6 @@ internal sealed record LocalNetwork(Func<IReadOnlyList<InterfaceAddress>> ListAd
     /// <summary>Whether that container is the Barnabas image. There, <c>localhost</c> means the host, and the published ports decide who can connect.</summary>
     public bool IsImage { get; init; }
 
-    /// <summary>Whether a host always means the client's own machine. Names are not resolved: a machine's public name often maps to 127.0.1.1.</summary>
-    public static bool IsLoopback(string host) =>
-        IPAddress.TryParse(host, out var address)
-            ? IPAddress.IsLoopback(address)
-            : host.TrimEnd('.').ToUpperInvariant() is var name
-                && (name is "LOCALHOST" or "LOCALHOST.LOCALDOMAIN" || name.EndsWith(".LOCALHOST", StringComparison.Ordinal));
-
     private static LocalNetwork Detect()
     {
         var isImage = Environment.GetEnvironmentVariable(ImageVariable) == "true";

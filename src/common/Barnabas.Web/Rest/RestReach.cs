@@ -1,3 +1,4 @@
+using Barnabas.Configuration.Brokers;
 using Barnabas.Transport;
 using Barnabas.Transport.Reach;
 using Microsoft.Extensions.Logging;
@@ -26,7 +27,7 @@ internal sealed class RestReach
         Func<Task<IEnumerable<string>>>? listMembers = null
     )
     {
-        if (advertised.Count == 0 || !advertised.All(LocalNetwork.IsLoopback) || LocalNetwork.OfProcess.IsImage)
+        if (advertised.Count == 0 || !advertised.All(HostAndPort.IsLoopback) || LocalNetwork.OfProcess.IsImage)
             return null;
         var reach = new ListenerReach($"{source} names only localhost. To open the listener, set {key} to this machine's name or address");
         return new(listMembers is null ? reach : reach with { ListMembersAsync = listMembers }, time);

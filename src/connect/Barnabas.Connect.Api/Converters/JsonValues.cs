@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Json;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Converters;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Barnabas.Configuration.Validation;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Converters;
 

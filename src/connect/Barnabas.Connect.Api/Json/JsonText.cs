@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Barnabas.Configuration.Validation;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Json;
 

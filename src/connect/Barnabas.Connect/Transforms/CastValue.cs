@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Numerics;
-using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Transforms;
 

@@ -34,7 +34,7 @@ internal static class AvroDefaults
         && value.ValueKind == JsonValueKind.String
         && double.TryParse(value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
         && double.IsFinite(number)
-            ? JsonElement.Parse(JavaDouble.Format(number))
+            ? JsonElement.Parse(JavaDouble.ToText(number))
             : value;
 
     // Each character stands for one byte.

@@ -144,7 +144,7 @@ internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
     }
 
     private void WriteFloatingPoint(double value) =>
-        writer.WriteRawValue(double.IsFinite(value) ? JavaDouble.Format(value) : $"\"{JavaDouble.Format(value)}\"");
+        writer.WriteRawValue(double.IsFinite(value) ? JavaDouble.ToText(value) : $"\"{JavaDouble.ToText(value)}\"");
 
     private void WriteBytes(AvroType type, ReadOnlySpan<byte> bytes)
     {

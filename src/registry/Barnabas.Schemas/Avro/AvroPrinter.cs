@@ -117,7 +117,7 @@ internal sealed class AvroPrinter(Utf8JsonWriter writer, bool normalize, bool in
     {
         var text = number.GetRawText();
         if (text.AsSpan().ContainsAny(".eE") && number.TryGetDouble(out var value) && double.IsFinite(value))
-            return JavaDouble.Format(value);
+            return JavaDouble.ToText(value);
         return text == "-0" ? "0" : text;
     }
 }

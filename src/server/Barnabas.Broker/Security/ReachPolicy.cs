@@ -29,7 +29,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     public ListenerReach? Of(Endpoint listener)
     {
         var name = listener.ListenerName;
-        if (LocalNetwork.IsLoopback(listener.Host))
+        if (HostAndPort.IsLoopback(listener.Host))
             return null;
         if (config.ControllerListenerNames.Contains(name) && IsWeakerThanBroker(ProtectionOf(listener)))
         {
@@ -46,7 +46,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     /// <exception cref="ConfigException">The broker must not start.</exception>
     public void CheckRemoteControllers()
     {
-        if (isImage || config.IsController || QuorumHosts.All(LocalNetwork.IsLoopback))
+        if (isImage || config.IsController || QuorumHosts.All(HostAndPort.IsLoopback))
             return;
 
         // A broker's file does not show whether a TLS listener of its controllers requires certificates.
@@ -65,7 +65,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     {
         if (config.BrokerListeners.Count == 0)
             return false;
-        var reachable = config.BrokerListeners.Where(listener => !LocalNetwork.IsLoopback(listener.Host) && !IsLocal(listener)).ToList();
+        var reachable = config.BrokerListeners.Where(listener => !HostAndPort.IsLoopback(listener.Host) && !IsLocal(listener)).ToList();
         return controller < (reachable.Count > 0 ? reachable : config.BrokerListeners).Min(ProtectionOf);
     }
 
@@ -82,7 +82,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     }
 
     private bool IsLocal(Endpoint listener) =>
-        !isImage && listener.Host.Length == 0 && AdvertisedHosts(listener.ListenerName) is { Count: > 0 } hosts && hosts.TrueForAll(LocalNetwork.IsLoopback);
+        !isImage && listener.Host.Length == 0 && AdvertisedHosts(listener.ListenerName) is { Count: > 0 } hosts && hosts.TrueForAll(HostAndPort.IsLoopback);
 
     // Every entry of the quorum counts for a controller: one that is not its own belongs to a node that has to reach it.
     private List<string> AdvertisedHosts(string name)

@@ -49,23 +49,4 @@ internal sealed record InternalTopicPolicy(string Topic, string Prefix, bool Has
     /// <summary>Returns the topic's min.insync.replicas. If the value is chosen automatically, it is low enough to tolerate one failed replica.</summary>
     public int MinIsr(BrokerConfig config, int replicationFactor) =>
         !config.IsSet(MinIsrKey) ? Math.Clamp(replicationFactor - 1, 1, config.GetInt(MinIsrKey)) : config.GetInt(MinIsrKey);
-
-    /// <summary>
-    /// Adds brokers to a replica list until it reaches the replication factor. Prefers racks that have no replica yet, and uses the partition number to spread
-    /// the new replicas across brokers.
-    /// </summary>
-    public static List<int> Extend(int partition, IEnumerable<int> replicas, int replicationFactor, List<BrokerRegistration> usable, ClusterImage cluster)
-    {
-        List<int> extended = [.. replicas];
-        var candidates = usable.FindAll(broker => !extended.Contains(broker.Id));
-        while (extended.Count < replicationFactor && candidates.Count > 0)
-        {
-            var otherRacks = candidates.FindAll(broker => extended.TrueForAll(id => cluster.Broker(id)?.Rack != broker.Rack));
-            var choices = otherRacks.Count > 0 ? otherRacks : candidates;
-            var chosen = choices[partition % choices.Count];
-            extended.Add(chosen.Id);
-            candidates.Remove(chosen);
-        }
-        return extended;
-    }
 }

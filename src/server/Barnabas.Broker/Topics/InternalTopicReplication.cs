@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Formation;
+using Barnabas.Client.Stores;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Image;
@@ -95,7 +96,7 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
                     lacking.ConvertAll(partition => new AlterPartitionReassignmentsRequest.ReassignablePartition
                     {
                         PartitionIndex = partition.Key,
-                        Replicas = InternalTopicPolicy.Extend(partition.Key, partition.Value.Replicas, factor, usable, image.Cluster),
+                        Replicas = ReplicaLists.Extend(partition.Key, partition.Value.Replicas, factor, usable.Select(broker => broker.Id), id => image.Cluster.Broker(id)?.Rack),
                     })
                 );
         }

@@ -149,7 +149,7 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
     private static bool HasNamedSuperUsers(BrokerConfig config) =>
         AuthorizerOptions.Read(config)?.SuperUsers.Any(user => user != ZooKeeperFile.Anonymous) == true;
 
-    private static bool IsLoopback(string server) => HostAndPort.TrySplit(server, out var host, out _) && SingleZooKeeper.IsLoopback(host);
+    private static bool IsLoopback(string server) => HostAndPort.TrySplit(server, out var host, out _) && SingleZooKeeper.IsOnThisMachine(host);
 
     /// <summary>
     /// Hashes the advertised addresses, which are unique in a cluster. A re-created container thus keeps its id, and brokers that start at the same time need

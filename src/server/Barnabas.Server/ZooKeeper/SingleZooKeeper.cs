@@ -1,4 +1,3 @@
-using System.Net;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Formatting;
@@ -142,7 +141,7 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             return HasOwnQuorum(directory.Path, config.NodeId) ? $"{directory.Path} holds the data of such a cluster, so zookeeper.connect is not used" : null;
         if (!HostAndPort.TrySplit(server, out var host, out var digits) || !ushort.TryParse(digits, out var port))
             throw new HostException($"{file}: zookeeper.connect={server} is not host:port");
-        if (!IsLoopback(host))
+        if (!IsOnThisMachine(host))
             return null;
         if (!ReplacesOpenZooKeeper && NodeConfiguration.RejectsUnsecuredController(config, jvm))
             return $"it is secured, and a controller at {server} would not be. For several secured brokers, write a KRaft configuration";
@@ -171,11 +170,8 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
         }
     }
 
-    // Names are not resolved: a machine's own name often maps to 127.0.1.1 although other brokers use it too.
-    public static bool IsLoopback(string host) =>
-        IPAddress.TryParse(host, out var address)
-            ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any)
-            : host.ToUpperInvariant() is "LOCALHOST" or "LOCALHOST.LOCALDOMAIN";
+    // A connection to the wildcard address also stays on this machine.
+    public static bool IsOnThisMachine(string host) => HostAndPort.IsLoopback(host) || host == "0.0.0.0";
 
     private async Task<bool> ListensAsync(string host, int port, CancellationToken cancellation)
     {

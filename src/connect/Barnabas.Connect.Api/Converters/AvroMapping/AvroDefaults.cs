@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Nodes;
-using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Data;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Converters.AvroMapping;
 

@@ -63,7 +63,7 @@ internal readonly struct JsonFormatter(StringBuilder text, JsonFormat format)
                 WriteNumber("$numberLong", Digits(item.Value), isPlain: isRelaxed);
                 break;
             case BsonDouble { Value: var number }:
-                WriteNumber("$numberDouble", JavaDouble.Format(number), isPlain: isRelaxed ? double.IsFinite(number) : !isExtended);
+                WriteNumber("$numberDouble", JavaDouble.ToText(number), isPlain: isRelaxed ? double.IsFinite(number) : !isExtended);
                 break;
             case BsonDecimal128 item:
                 WriteText("$numberDecimal", item.Value.ToString());

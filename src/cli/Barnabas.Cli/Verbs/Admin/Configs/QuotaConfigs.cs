@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
-using Barnabas.Configuration.Validation;
+using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.Configs;
 

@@ -36,7 +36,7 @@ internal sealed class VerifiableProducerVerb : Verb
             json.WriteNumber("acked", deliveries.Acknowledged);
             json.WriteNumber("target_throughput", _all.Throughput);
             json.WritePropertyName("avg_throughput");
-            json.WriteRawValue(Configuration.Validation.JavaDouble.ToText(throughput));
+            json.WriteRawValue(JavaDouble.ToText(throughput));
         });
         return 0;
     }

@@ -112,7 +112,7 @@ internal static class MetadataTree
         var entities = quotas.Entities.ToDictionary(entity => SecurityTexts.Of(entity.Key), entity => entity.Value, StringComparer.Ordinal);
         return new ShellDirectory(entities.Keys, name =>
             entities.TryGetValue(name, out var values)
-                ? ShellDirectory.OfTexts(values.Select(value => KeyValuePair.Create(value.Key, Configuration.Validation.JavaDouble.ToText(value.Value))))
+                ? ShellDirectory.OfTexts(values.Select(value => KeyValuePair.Create(value.Key, JavaDouble.ToText(value.Value))))
                 : null
         );
     }

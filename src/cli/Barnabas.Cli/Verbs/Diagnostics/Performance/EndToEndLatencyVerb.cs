@@ -55,7 +55,7 @@ internal sealed class EndToEndLatencyVerb : Verb
             await CheckAsync(consumer, record, received, context.Stop);
             if (at % 1000 != 0)
                 continue;
-            context.Out.WriteLine($"{at}\t{Configuration.Validation.JavaDouble.ToText(latencies[at])}");
+            context.Out.WriteLine($"{at}\t{JavaDouble.ToText(latencies[at])}");
             await context.Out.FlushAsync();
         }
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using Barnabas.Client.Serialization;
 using Barnabas.Configuration;
-using Barnabas.Configuration.Validation;
+using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
