@@ -18,6 +18,7 @@ internal sealed partial class JavaPatternTranslator(string pattern, bool ignores
     private const string OptimizationBarrier = @"(?!\z[\s\S])";
 
     private readonly string _pattern = Quotation().Replace(pattern, match => match.Groups["text"].Success ? Quote(match.Groups["text"].Value) : match.Value);
+    private readonly bool _ignoresUnicodeCase = ignoresUnicodeCase;
     private int _at;
     private int _depth;
     private bool _ignoresCase = ignoresUnicodeCase;
@@ -219,7 +220,10 @@ internal sealed partial class JavaPatternTranslator(string pattern, bool ignores
 
     private CodePointSet Literal(int codePoint) => Cased(CodePointSet.Range(codePoint, codePoint));
 
-    private CodePointSet Cased(CodePointSet set) => !_ignoresCase ? set : ignoresUnicodeCase ? set.WithBothCases() : set.WithBothAsciiCases();
+    private CodePointSet Cased(CodePointSet set) =>
+        !_ignoresCase ? set
+        : _ignoresUnicodeCase ? set.WithBothCases()
+        : set.WithBothAsciiCases();
 
     private bool Sees(string text) => _pattern.AsSpan(_at).StartsWith(text, StringComparison.Ordinal);
 

@@ -3,7 +3,7 @@ using Barnabas.Connect.Tasks;
 namespace Barnabas.Connect.Stores;
 
 /// <summary>A record of the config topic. A null configuration or state is a tombstone.</summary>
-internal abstract record ConfigRecord
+internal closed record ConfigRecord
 {
     public sealed record Connector(string Name, IReadOnlyDictionary<string, string>? Configs, TaskLink Link) : ConfigRecord;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Barnabas.Connect.Converters;
@@ -97,7 +96,6 @@ internal static class ConfigRecordFormat
                     ? null
                     : new() { ["state"] = state == TargetState.Started ? "STARTED" : "PAUSED", ["state.v2"] = state.ToString().ToUpperInvariant() }
             ),
-            _ => throw new UnreachableException(),
         };
 
     private static Dictionary<object, object?>? Properties(IReadOnlyDictionary<string, string>? configs, TaskLink link)

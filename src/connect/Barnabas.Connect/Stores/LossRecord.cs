@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Stores;
 
 /// <summary>A stored fact about a connector's lost records, as JSON. Earlier releases and Apache Kafka's workers skip its key.</summary>
 /// <param name="Connector">The connector's name.</param>
-internal abstract record LossRecord(string Connector)
+internal closed record LossRecord(string Connector)
 {
     public const string KeyPrefix = "lost-records:";
 

@@ -22,7 +22,11 @@ internal sealed class TopicPattern
         }
         catch (FormatException)
         {
-            throw new ConfigException(replacementKey, replacement, "$ must be followed by the number of a group in regex, or by its name in braces; write \\$ and \\\\ for the literal characters");
+            throw new ConfigException(
+                replacementKey,
+                replacement,
+                "$ must be followed by the number of a group in regex, or by its name in braces; write \\$ and \\\\ for the literal characters"
+            );
         }
     }
 

@@ -1,7 +1,7 @@
 namespace Barnabas.Registry.State;
 
 /// <summary>A record of the schemas topic. In each kind, a null value is a tombstone.</summary>
-internal abstract record RegistryRecord;
+internal closed record RegistryRecord;
 
 internal sealed record SchemaRecord(string Subject, int Version, SchemaVersion? Value) : RegistryRecord
 {

@@ -53,7 +53,7 @@ internal static class RecordFormat
             DeleteSubjectRecord { Version: { } version } => Value(json => json.WriteNumber("version", version)),
             ReservedIdRecord reserved => Value(json => json.WriteNumber("id", reserved.Id)),
             ClearSubjectRecord or ContextRecord { Exists: true } => Value(null),
-            _ => null,
+            SchemaRecord or ConfigRecord or ModeRecord or DeleteSubjectRecord or ContextRecord or NoopRecord => null,
         };
 
         byte[] Value(Action<Utf8JsonWriter>? writeFields) =>
@@ -75,7 +75,7 @@ internal static class RecordFormat
             ClearSubjectRecord clear => ("CLEAR_SUBJECT", clear.Scope),
             ContextRecord => ("CONTEXT", null),
             ReservedIdRecord reserved => ("NOOP", ReservationPrefix + reserved.Context),
-            _ => ("NOOP", null),
+            NoopRecord => ("NOOP", null),
         };
 
     private static void WriteIdentity(Utf8JsonWriter json, RegistryRecord record, string? subject)

@@ -20,6 +20,5 @@ internal sealed class InitializeShareGroupStateApi(ShareCoordinatorService coord
         RequestContext context,
         InitializeShareGroupStateRequest request,
         KafkaException error
-    ) =>
-        ShareStateOperations.Initialize.ErrorResponse(request, error);
+    ) => ShareStateOperations.Initialize.ErrorResponse(request, error);
 }

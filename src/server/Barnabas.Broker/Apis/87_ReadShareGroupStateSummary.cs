@@ -21,6 +21,5 @@ internal sealed class ReadShareGroupStateSummaryApi(ShareCoordinatorService coor
         RequestContext context,
         ReadShareGroupStateSummaryRequest request,
         KafkaException error
-    ) =>
-        ShareStateOperations.ReadSummary.ErrorResponse(request, error);
+    ) => ShareStateOperations.ReadSummary.ErrorResponse(request, error);
 }

@@ -28,7 +28,7 @@ internal sealed record Peer(string Address, int? VoterId, PeerState State, strin
 internal sealed record QuorumContact(string ClusterId, int NodeId, bool IsFromLeader);
 
 /// <summary>The next step of a node with empty log directories.</summary>
-internal abstract record FormationStep
+internal closed record FormationStep
 {
     /// <summary>Format for an existing cluster.</summary>
     public sealed record Join(string ClusterId) : FormationStep;

@@ -12,7 +12,8 @@ internal sealed partial class SharePartition
         KafkaException? error = null;
         try
         {
-            var response = await _store.SendAsync(ShareStateOperations.Read,
+            var response = await _store.SendAsync(
+                ShareStateOperations.Read,
                 new ReadShareGroupStateRequest
                 {
                     GroupId = Key.GroupId,
@@ -113,7 +114,8 @@ internal sealed partial class SharePartition
 
     private async Task<KafkaException?> StoreAsync(ShareStateChange change)
     {
-        var response = await _store.SendAsync(ShareStateOperations.Write,
+        var response = await _store.SendAsync(
+            ShareStateOperations.Write,
             new WriteShareGroupStateRequest
             {
                 GroupId = Key.GroupId,

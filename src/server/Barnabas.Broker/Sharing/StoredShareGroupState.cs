@@ -24,7 +24,10 @@ internal sealed class StoredShareGroupState(
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    public async Task<TResponse> SendAsync<TRequest, TResponse, TData, TResult>(ShareStateOperation<TRequest, TResponse, TData, TResult> operation, TRequest request)
+    public async Task<TResponse> SendAsync<TRequest, TResponse, TData, TResult>(
+        ShareStateOperation<TRequest, TResponse, TData, TResult> operation,
+        TRequest request
+    )
         where TRequest : IRequest<TResponse>
         where TResponse : IResponse, new()
     {

@@ -18,34 +18,37 @@ internal sealed class CopyVerifier(Partition partition, TieringContext context, 
         + "Delete such a topic again, or restore the objects";
 
     /// <summary>Executes an action of <see cref="TierPlanner.PlanVerification"/>.</summary>
-    public async Task ExecuteAsync(TierAction action, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
+    public Task ExecuteAsync(TierAction.Verification action, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
     {
-        switch (action)
+        return action switch
         {
-            case TierAction.ReleaseLocalSegments release:
-                log.SetUploadedEndOffset(release.EndOffset, view.Log);
-                break;
-            case TierAction.Verify verify:
-                await VerifyAsync(verify.Segments, log, view, cancellation);
-                break;
-            case TierAction.ReportUnusableCopy copy:
-                TieringLogMessages.SegmentNotVerified(context.Logger, copy.Segment, copy.Reason);
-                break;
-            case TierAction.ReportLoss { Ranges: [var first, ..] ranges }:
-                var offsets = string.Join(", ", ranges.Take(MaxLoggedRanges)) + (ranges.Count > MaxLoggedRanges ? " and others" : "");
-                var advice = context.Ownership.IsRestored ? AdviceAfterRestore : Advice;
-                TieringLogMessages.OffsetsLost(context.Logger, offsets, partition.TopicPartition, first.Reason, advice, ranges[^1].EndOffset);
-                break;
-            case TierAction.ReportLoss:
-                TieringLogMessages.LossEnded(context.Logger, partition.TopicPartition);
-                break;
-            default:
-                throw new ArgumentOutOfRangeException(nameof(action));
+            TierAction.Verify verify => VerifyAsync(verify.Segments, log, view, cancellation),
+            TierAction.ReleaseLocalSegments release => RunNow(() => log.SetUploadedEndOffset(release.EndOffset, view.Log)),
+            TierAction.ReportUnusableCopy copy => RunNow(() => TieringLogMessages.SegmentNotVerified(context.Logger, copy.Segment, copy.Reason)),
+            TierAction.ReportLoss loss => RunNow(() => ReportLoss(loss.Ranges)),
+        };
+
+        static Task RunNow(Action step)
+        {
+            step();
+            return Task.CompletedTask;
         }
     }
 
     public Task ListAsync(TierAction.ListObjects listing, ReplicaView view, CancellationToken cancellation) =>
         context.Listings.RunAsync(async () => planner.OnListed(view, await context.Layout.FindUnlistedAsync(listing.Segments, cancellation)), cancellation);
+
+    private void ReportLoss(IReadOnlyList<LostRange> ranges)
+    {
+        if (ranges.Count == 0)
+        {
+            TieringLogMessages.LossEnded(context.Logger, partition.TopicPartition);
+            return;
+        }
+        var offsets = string.Join(", ", ranges.Take(MaxLoggedRanges)) + (ranges.Count > MaxLoggedRanges ? " and others" : "");
+        var advice = context.Ownership.IsRestored ? AdviceAfterRestore : Advice;
+        TieringLogMessages.OffsetsLost(context.Logger, offsets, partition.TopicPartition, ranges[0].Reason, advice, ranges[^1].EndOffset);
+    }
 
     private async Task VerifyAsync(IReadOnlyList<RemoteSegment> segments, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
     {

@@ -134,18 +134,18 @@ internal sealed class TieredReplica
         var log = _partition.Log;
         if ((!_partition.IsLeader && _copier.Attempt is null) || await DescribeAsync(log) is not { } view)
             return false;
-        switch (Planner.PlanUpload(view, _copier.Attempt))
-        {
-            case TierAction.AbandonUpload abandonment:
-                await _copier.AbandonAsync(abandonment, cancellation);
-                return true;
-            case TierAction.Upload upload:
-                await _copier.UploadAsync(upload.Segment, log, view, cancellation);
-                _verify.Wake();
-                return true;
-            default:
-                return false;
-        }
+        if (Planner.PlanUpload(view, _copier.Attempt) is not { } action)
+            return false;
+        await (
+            action switch
+            {
+                TierAction.AbandonUpload abandonment => _copier.AbandonAsync(abandonment, cancellation),
+                TierAction.Upload upload => _copier.UploadAsync(upload.Segment, log, view, cancellation),
+            }
+        );
+        if (action is TierAction.Upload)
+            _verify.Wake();
+        return true;
     }
 
     private async Task<bool> ListAsync(CancellationToken cancellation)

@@ -96,7 +96,9 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
                     lacking.ConvertAll(partition => new AlterPartitionReassignmentsRequest.ReassignablePartition
                     {
                         PartitionIndex = partition.Key,
-                        Replicas = ReplicaLists.Extend(partition.Key, partition.Value.Replicas, factor, usable.Select(broker => broker.Id), id => image.Cluster.Broker(id)?.Rack),
+                        Replicas = ReplicaLists.Extend(partition.Key, partition.Value.Replicas, factor, usable.Select(broker => broker.Id), id =>
+                            image.Cluster.Broker(id)?.Rack
+                        ),
                     })
                 );
         }

@@ -36,8 +36,7 @@ public sealed class ShareCoordinatorService(
     /// <inheritdoc/>
     public Task<TResponse> SendAsync<TRequest, TResponse, TData, TResult>(ShareStateOperation<TRequest, TResponse, TData, TResult> operation, TRequest request)
         where TRequest : IRequest<TResponse>
-        where TResponse : IResponse, new() =>
-        operation.RespondAsync(request, async (key, data) =>
+        where TResponse : IResponse, new() => operation.RespondAsync(request, async (key, data) =>
         {
             try
             {

@@ -6,7 +6,12 @@ namespace Barnabas.Coordination.Sharing;
 public static class ShareStateOperations
 {
     /// <summary>Initializes share partition state, or reinitializes it with a higher state epoch.</summary>
-    public static ShareStateOperation<InitializeShareGroupStateRequest, InitializeShareGroupStateResponse, InitializeShareGroupStateRequest.PartitionData, InitializeShareGroupStateResponse.PartitionResult> Initialize { get; } =
+    public static ShareStateOperation<
+        InitializeShareGroupStateRequest,
+        InitializeShareGroupStateResponse,
+        InitializeShareGroupStateRequest.PartitionData,
+        InitializeShareGroupStateResponse.PartitionResult
+    > Initialize { get; } =
         new()
         {
             Verb = "initialize",
@@ -17,13 +22,32 @@ public static class ShareStateOperations
             CreateRequest = (key, data) => new() { GroupId = key.GroupId, Topics = [new() { TopicId = key.TopicId, Partitions = [data] }] },
             ResultsOf = response => response.Results.Select(topic => (topic.TopicId, topic.Partitions)),
             StatusOf = result => (result.Partition, result.ErrorCode),
-            CreateResponse = topics => new() { Results = topics.ConvertAll(topic => new InitializeShareGroupStateResponse.InitializeStateResult { TopicId = topic.TopicId, Partitions = topic.Partitions }) },
-            CreateError = (partition, error, message) => new() { Partition = partition, ErrorCode = error, ErrorMessage = message },
+            CreateResponse = topics =>
+                new()
+                {
+                    Results = topics.ConvertAll(topic => new InitializeShareGroupStateResponse.InitializeStateResult
+                    {
+                        TopicId = topic.TopicId,
+                        Partitions = topic.Partitions,
+                    }),
+                },
+            CreateError = (partition, error, message) =>
+                new()
+                {
+                    Partition = partition,
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                },
             CreateEmptyResult = partition => new() { Partition = partition },
         };
 
     /// <summary>Reads the state for a partition leader and fences earlier leaders.</summary>
-    public static ShareStateOperation<ReadShareGroupStateRequest, ReadShareGroupStateResponse, ReadShareGroupStateRequest.PartitionData, ReadShareGroupStateResponse.PartitionResult> Read { get; } =
+    public static ShareStateOperation<
+        ReadShareGroupStateRequest,
+        ReadShareGroupStateResponse,
+        ReadShareGroupStateRequest.PartitionData,
+        ReadShareGroupStateResponse.PartitionResult
+    > Read { get; } =
         new()
         {
             Verb = "read",
@@ -34,13 +58,32 @@ public static class ShareStateOperations
             CreateRequest = (key, data) => new() { GroupId = key.GroupId, Topics = [new() { TopicId = key.TopicId, Partitions = [data] }] },
             ResultsOf = response => response.Results.Select(topic => (topic.TopicId, topic.Partitions)),
             StatusOf = result => (result.Partition, result.ErrorCode),
-            CreateResponse = topics => new() { Results = topics.ConvertAll(topic => new ReadShareGroupStateResponse.ReadStateResult { TopicId = topic.TopicId, Partitions = topic.Partitions }) },
-            CreateError = (partition, error, message) => new() { Partition = partition, ErrorCode = error, ErrorMessage = message },
+            CreateResponse = topics =>
+                new()
+                {
+                    Results = topics.ConvertAll(topic => new ReadShareGroupStateResponse.ReadStateResult
+                    {
+                        TopicId = topic.TopicId,
+                        Partitions = topic.Partitions,
+                    }),
+                },
+            CreateError = (partition, error, message) =>
+                new()
+                {
+                    Partition = partition,
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                },
             CreateEmptyResult = partition => new() { Partition = partition, StartOffset = -1 },
         };
 
     /// <summary>Writes a state update.</summary>
-    public static ShareStateOperation<WriteShareGroupStateRequest, WriteShareGroupStateResponse, WriteShareGroupStateRequest.PartitionData, WriteShareGroupStateResponse.PartitionResult> Write { get; } =
+    public static ShareStateOperation<
+        WriteShareGroupStateRequest,
+        WriteShareGroupStateResponse,
+        WriteShareGroupStateRequest.PartitionData,
+        WriteShareGroupStateResponse.PartitionResult
+    > Write { get; } =
         new()
         {
             Verb = "write",
@@ -51,13 +94,32 @@ public static class ShareStateOperations
             CreateRequest = (key, data) => new() { GroupId = key.GroupId, Topics = [new() { TopicId = key.TopicId, Partitions = [data] }] },
             ResultsOf = response => response.Results.Select(topic => (topic.TopicId, topic.Partitions)),
             StatusOf = result => (result.Partition, result.ErrorCode),
-            CreateResponse = topics => new() { Results = topics.ConvertAll(topic => new WriteShareGroupStateResponse.WriteStateResult { TopicId = topic.TopicId, Partitions = topic.Partitions }) },
-            CreateError = (partition, error, message) => new() { Partition = partition, ErrorCode = error, ErrorMessage = message },
+            CreateResponse = topics =>
+                new()
+                {
+                    Results = topics.ConvertAll(topic => new WriteShareGroupStateResponse.WriteStateResult
+                    {
+                        TopicId = topic.TopicId,
+                        Partitions = topic.Partitions,
+                    }),
+                },
+            CreateError = (partition, error, message) =>
+                new()
+                {
+                    Partition = partition,
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                },
             CreateEmptyResult = partition => new() { Partition = partition },
         };
 
     /// <summary>Deletes the state.</summary>
-    public static ShareStateOperation<DeleteShareGroupStateRequest, DeleteShareGroupStateResponse, DeleteShareGroupStateRequest.PartitionData, DeleteShareGroupStateResponse.PartitionResult> Delete { get; } =
+    public static ShareStateOperation<
+        DeleteShareGroupStateRequest,
+        DeleteShareGroupStateResponse,
+        DeleteShareGroupStateRequest.PartitionData,
+        DeleteShareGroupStateResponse.PartitionResult
+    > Delete { get; } =
         new()
         {
             Verb = "delete",
@@ -68,13 +130,32 @@ public static class ShareStateOperations
             CreateRequest = (key, data) => new() { GroupId = key.GroupId, Topics = [new() { TopicId = key.TopicId, Partitions = [data] }] },
             ResultsOf = response => response.Results.Select(topic => (topic.TopicId, topic.Partitions)),
             StatusOf = result => (result.Partition, result.ErrorCode),
-            CreateResponse = topics => new() { Results = topics.ConvertAll(topic => new DeleteShareGroupStateResponse.DeleteStateResult { TopicId = topic.TopicId, Partitions = topic.Partitions }) },
-            CreateError = (partition, error, message) => new() { Partition = partition, ErrorCode = error, ErrorMessage = message },
+            CreateResponse = topics =>
+                new()
+                {
+                    Results = topics.ConvertAll(topic => new DeleteShareGroupStateResponse.DeleteStateResult
+                    {
+                        TopicId = topic.TopicId,
+                        Partitions = topic.Partitions,
+                    }),
+                },
+            CreateError = (partition, error, message) =>
+                new()
+                {
+                    Partition = partition,
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                },
             CreateEmptyResult = partition => new() { Partition = partition },
         };
 
     /// <summary>Reads the start offsets without modifying the state.</summary>
-    public static ShareStateOperation<ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse, ReadShareGroupStateSummaryRequest.PartitionData, ReadShareGroupStateSummaryResponse.PartitionResult> ReadSummary { get; } =
+    public static ShareStateOperation<
+        ReadShareGroupStateSummaryRequest,
+        ReadShareGroupStateSummaryResponse,
+        ReadShareGroupStateSummaryRequest.PartitionData,
+        ReadShareGroupStateSummaryResponse.PartitionResult
+    > ReadSummary { get; } =
         new()
         {
             Verb = "read summary of",
@@ -85,8 +166,28 @@ public static class ShareStateOperations
             CreateRequest = (key, data) => new() { GroupId = key.GroupId, Topics = [new() { TopicId = key.TopicId, Partitions = [data] }] },
             ResultsOf = response => response.Results.Select(topic => (topic.TopicId, topic.Partitions)),
             StatusOf = result => (result.Partition, result.ErrorCode),
-            CreateResponse = topics => new() { Results = topics.ConvertAll(topic => new ReadShareGroupStateSummaryResponse.ReadStateSummaryResult { TopicId = topic.TopicId, Partitions = topic.Partitions }) },
-            CreateError = (partition, error, message) => new() { Partition = partition, ErrorCode = error, ErrorMessage = message },
-            CreateEmptyResult = partition => new() { Partition = partition, StartOffset = -1, DeliveryCompleteCount = -1 },
+            CreateResponse = topics =>
+                new()
+                {
+                    Results = topics.ConvertAll(topic => new ReadShareGroupStateSummaryResponse.ReadStateSummaryResult
+                    {
+                        TopicId = topic.TopicId,
+                        Partitions = topic.Partitions,
+                    }),
+                },
+            CreateError = (partition, error, message) =>
+                new()
+                {
+                    Partition = partition,
+                    ErrorCode = error,
+                    ErrorMessage = message,
+                },
+            CreateEmptyResult = partition =>
+                new()
+                {
+                    Partition = partition,
+                    StartOffset = -1,
+                    DeliveryCompleteCount = -1,
+                },
         };
 }

@@ -5,7 +5,7 @@ using Barnabas.Raft.Quorum;
 namespace Barnabas.Raft.Driver;
 
 /// <summary>A batch that has been assigned offsets but not written yet.</summary>
-internal abstract record PendingAppend(int Epoch, long BaseOffset, int Count)
+internal closed record PendingAppend(int Epoch, long BaseOffset, int Count)
 {
     internal long LastOffset => BaseOffset + Count - 1;
 

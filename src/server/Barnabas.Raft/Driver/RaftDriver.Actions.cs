@@ -36,42 +36,41 @@ public sealed partial class RaftDriver
     /// <param name="written">The batches just written, which caught-up listeners receive directly.</param>
     private void ExecuteActions(IReadOnlyList<RaftAction> actions, List<CommittedBatch>? written = null)
     {
+        var hasEpochFailed = false;
         foreach (var action in actions)
         {
             FailurePoint.Reach("raft.action");
-            switch (action)
+            // Unlike a switch statement, a switch expression fails to compile if a case is missing.
+            Action execute = action switch
             {
-                case RaftAction.Persist persist:
-                    _stateStore.Save(persist.State);
-                    break;
-                case RaftAction.StartEpoch start:
-                    if (TryStartEpoch(start))
-                        break;
-                    _leadership.Resign();
-                    return;
-                case RaftAction.AdvanceHighWatermark advance:
-                    _storage.Log.UpdateHighWatermark(advance.Offset);
-                    _recovery.RecordCommitted(advance.Offset);
-                    _status.SetHighWatermark(advance.Offset);
-                    Metrics.OnCommitted(advance.Offset);
-                    _listeners.NotifyAll(written);
-                    _fetchHandler.CompleteDelayedFetches(all: false);
-                    // A leader that was removed from the voter set resigns once the removal is committed.
-                    if (_node.Role == RaftRole.Leader && !_node.IsVoter && _storage.VoterHistory.LatestOffset < advance.Offset)
-                        _ = ResignAsync();
-                    break;
-                case RaftAction.LeaderChanged changed:
-                    OnLeaderChanged(changed.Leader);
-                    break;
-                case RaftAction.AwaitElection wait:
-                    _electionTimer.Reset(wait);
-                    break;
-                case RaftAction.RequestVotes election:
-                    _voteRequester.RequestVotes(election);
-                    break;
+                RaftAction.Persist persist => () => _stateStore.Save(persist.State),
+                RaftAction.StartEpoch start => () => hasEpochFailed = !TryStartEpoch(start),
+                RaftAction.AdvanceHighWatermark advance => () => AdvanceHighWatermark(advance.Offset, written),
+                RaftAction.LeaderChanged changed => () => OnLeaderChanged(changed.Leader),
+                RaftAction.AwaitElection wait => () => _electionTimer.Reset(wait),
+                RaftAction.RequestVotes election => () => _voteRequester.RequestVotes(election),
+            };
+            execute();
+            if (hasEpochFailed)
+            {
+                _leadership.Resign();
+                return;
             }
         }
         _fetcher.MaybeFetch();
+    }
+
+    private void AdvanceHighWatermark(long offset, List<CommittedBatch>? written)
+    {
+        _storage.Log.UpdateHighWatermark(offset);
+        _recovery.RecordCommitted(offset);
+        _status.SetHighWatermark(offset);
+        Metrics.OnCommitted(offset);
+        _listeners.NotifyAll(written);
+        _fetchHandler.CompleteDelayedFetches(all: false);
+        // A leader that was removed from the voter set resigns once the removal is committed.
+        if (_node.Role == RaftRole.Leader && !_node.IsVoter && _storage.VoterHistory.LatestOffset < offset)
+            _ = ResignAsync();
     }
 
     private void OnLeaderChanged(LeaderAndEpoch leader)

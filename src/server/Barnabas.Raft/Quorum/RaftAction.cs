@@ -20,10 +20,8 @@ public enum ElectionWait
 }
 
 /// <summary>An action that the state machine returns for its driver to execute, in order.</summary>
-public abstract record RaftAction
+public closed record RaftAction
 {
-    private RaftAction() { }
-
     /// <summary>Persist the election state before executing any later action.</summary>
     /// <param name="State">The state to persist.</param>
     public sealed record Persist(ElectionState State) : RaftAction;

@@ -5,28 +5,34 @@ using Barnabas.Tiering.Metadata;
 namespace Barnabas.Tiering.Planning;
 
 /// <summary>A decision of the <see cref="TierPlanner"/>.</summary>
-internal abstract record TierAction
+internal closed record TierAction
 {
+    /// <summary>A decision of <see cref="TierPlanner.PlanUpload"/>.</summary>
+    public closed record Copying : TierAction;
+
+    /// <summary>A decision of <see cref="TierPlanner.PlanVerification"/>.</summary>
+    public closed record Verification : TierAction;
+
     /// <summary>Uploads a closed segment, or continues its <see cref="UploadAttempt"/>.</summary>
-    public sealed record Upload(LocalSegment Segment) : TierAction;
+    public sealed record Upload(LocalSegment Segment) : Copying;
 
     /// <summary>Drops the <see cref="UploadAttempt"/>.</summary>
-    public sealed record AbandonUpload(bool DeletesObjects) : TierAction;
+    public sealed record AbandonUpload(bool DeletesObjects) : Copying;
 
     /// <summary>Checks the objects of each segment, and passes the result to <see cref="TierPlanner.OnVerified"/>.</summary>
-    public sealed record Verify(IReadOnlyList<RemoteSegment> Segments) : TierAction;
+    public sealed record Verify(IReadOnlyList<RemoteSegment> Segments) : Verification;
 
     /// <summary>Lists the partition's objects, and passes the segments that lack one to <see cref="TierPlanner.OnListed"/>.</summary>
     public sealed record ListObjects(IReadOnlyList<RemoteSegment> Segments) : TierAction;
 
     /// <summary>Sets the offset below which local retention may delete segments. It can decrease.</summary>
-    public sealed record ReleaseLocalSegments(long EndOffset) : TierAction;
+    public sealed record ReleaseLocalSegments(long EndOffset) : Verification;
 
     /// <summary>Logs that the replica keeps local records because their copy is unusable.</summary>
-    public sealed record ReportUnusableCopy(RemoteSegment Segment, string Reason) : TierAction;
+    public sealed record ReportUnusableCopy(RemoteSegment Segment, string Reason) : Verification;
 
     /// <summary>Logs that further offsets are lost or, without ranges, that none is lost any more.</summary>
-    public sealed record ReportLoss(IReadOnlyList<LostRange> Ranges) : TierAction;
+    public sealed record ReportLoss(IReadOnlyList<LostRange> Ranges) : Verification;
 
     /// <summary>Searches the store for the segments of a gap, and passes the result to <see cref="TierPlanner.OnSearched"/>.</summary>
     public sealed record RecoverMetadata(OffsetGap Gap) : TierAction;

@@ -43,7 +43,7 @@ internal sealed class TierPlanner
     }
 
     /// <summary>Plans the release of local segments, the verifications and their reports. They share a loop, so that they take effect in order.</summary>
-    public TierAction? PlanVerification(ReplicaView view)
+    public TierAction.Verification? PlanVerification(ReplicaView view)
     {
         lock (_lock)
         {
@@ -65,7 +65,7 @@ internal sealed class TierPlanner
     }
 
     /// <summary>Plans the upload of the first segment without a safe copy, or the end of an attempt that no longer serves that purpose.</summary>
-    public TierAction? PlanUpload(ReplicaView view, UploadAttempt? attempt)
+    public TierAction.Copying? PlanUpload(ReplicaView view, UploadAttempt? attempt)
     {
         lock (_lock)
         {

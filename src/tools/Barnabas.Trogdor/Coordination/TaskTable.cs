@@ -8,7 +8,7 @@ namespace Barnabas.Trogdor.Coordination;
 internal sealed record WorkerReport(string State, JsonNode? Status, string Error);
 
 /// <summary>A request that the coordinator must send to an agent.</summary>
-internal abstract record AgentRequest(long WorkerId)
+internal closed record AgentRequest(long WorkerId)
 {
     public sealed record Create(long WorkerId, string TaskId, TaskSpec Spec) : AgentRequest(WorkerId);
 

@@ -137,7 +137,7 @@ internal sealed class PlannedReplica
     public bool Step(int loop)
     {
         var view = View;
-        var action = loop switch
+        TierAction? action = loop switch
         {
             0 => Planner.PlanVerification(view),
             1 => Planner.PlanUpload(view, attempt: null),

@@ -9,53 +9,25 @@ internal sealed class ActionExecutor(ConnectorRunner connectors, TaskRunner task
 {
     public void Execute(HerderAction action)
     {
-        switch (action)
+        // Unlike a switch statement, a switch expression fails to compile if a case is missing.
+        Action execute = action switch
         {
-            case StartConnector start:
-                connectors.Start(start);
-                break;
-            case StopConnector stop:
-                connectors.Stop(stop.Instance);
-                break;
-            case ReleaseConnector release:
-                connectors.Release(release);
-                break;
-            case GenerateTasks generate:
-                connectors.GenerateTasks(generate.Instance);
-                break;
-            case PublishTasks publish:
-                connectors.Publish(publish);
-                break;
-            case RestoreVariables restore:
-                connectors.RestoreVariables(restore);
-                break;
-            case StartTask start:
-                tasks.Start(start);
-                break;
-            case StopTask stop:
-                tasks.Stop(stop.Instance);
-                break;
-            case SetTaskTarget change:
-                tasks.SetTarget(change);
-                break;
-            case WriteStatus write:
-                Write(write);
-                break;
-            case DeleteActiveTopics delete:
-                statuses.ResetTopics(delete.Connector);
-                break;
-            case RequestRejoin rejoin:
-                group.RequestRejoin(rejoin.Reason);
-                break;
-            case LogRestartScheduled restart:
-                HerderLogMessages.RestartScheduled(logger, restart.Subject, restart.Delay, restart.Attempt);
-                break;
-            case LogMissingTaskConfig missing:
-                HerderLogMessages.TaskConfigMissing(logger, missing.Task);
-                break;
-            default:
-                throw new ArgumentOutOfRangeException(nameof(action), action.GetType().Name, "Unknown herder action.");
-        }
+            StartConnector start => () => connectors.Start(start),
+            StopConnector stop => () => connectors.Stop(stop.Instance),
+            ReleaseConnector release => () => connectors.Release(release),
+            GenerateTasks generate => () => connectors.GenerateTasks(generate.Instance),
+            PublishTasks publish => () => connectors.Publish(publish),
+            RestoreVariables restore => () => connectors.RestoreVariables(restore),
+            StartTask start => () => tasks.Start(start),
+            StopTask stop => () => tasks.Stop(stop.Instance),
+            SetTaskTarget change => () => tasks.SetTarget(change),
+            WriteStatus write => () => Write(write),
+            DeleteActiveTopics delete => () => statuses.ResetTopics(delete.Connector),
+            RequestRejoin rejoin => () => group.RequestRejoin(rejoin.Reason),
+            LogRestartScheduled restart => () => HerderLogMessages.RestartScheduled(logger, restart.Subject, restart.Delay, restart.Attempt),
+            LogMissingTaskConfig missing => () => HerderLogMessages.TaskConfigMissing(logger, missing.Task),
+        };
+        execute();
     }
 
     private void Write(WriteStatus write)

@@ -13,7 +13,7 @@ internal readonly record struct ConnectorInstance(string Name, long Number);
 internal readonly record struct TaskInstance(ConnectorTaskId Id, long Number);
 
 /// <summary>A decision of the state machine. No action may block the herder loop; those that take time report their results as events.</summary>
-internal abstract record HerderAction;
+internal closed record HerderAction;
 
 internal sealed record StartConnector(ConnectorInstance Instance, IReadOnlyDictionary<string, string> Configs) : HerderAction;
 

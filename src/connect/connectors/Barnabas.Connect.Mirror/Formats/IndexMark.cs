@@ -3,7 +3,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Connect.Mirror.Formats;
 
 /// <summary>A record of the offset index that states an event. docs/reference/stored-formats.md has the formats.</summary>
-internal abstract record IndexMark
+internal closed record IndexMark
 {
     /// <summary>Returns null for the other records of the offset index.</summary>
     /// <exception cref="MalformedMessageException">The record is invalid.</exception>

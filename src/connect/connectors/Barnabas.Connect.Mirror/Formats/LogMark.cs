@@ -3,7 +3,7 @@ using Barnabas.Protocol;
 namespace Barnabas.Connect.Mirror.Formats;
 
 /// <summary>An event in one replicated log.</summary>
-internal abstract record LogMark(ReplicatedLog Log) : IndexMark
+internal closed record LogMark(ReplicatedLog Log) : IndexMark
 {
     public const short Version = 1;
 
@@ -45,7 +45,7 @@ internal abstract record LogMark(ReplicatedLog Log) : IndexMark
             StartMark => Kind.Start,
             TruncationMark => Kind.Truncation,
             ForeignMark => Kind.Foreign,
-            _ => Kind.Kept,
+            KeptMark => Kind.Kept,
         };
         writer.WriteInt16(Version);
         writer.WritePartition(Log.Partition);

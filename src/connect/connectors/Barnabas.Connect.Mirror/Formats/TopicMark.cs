@@ -5,7 +5,7 @@ namespace Barnabas.Connect.Mirror.Formats;
 
 /// <summary>An event that decides the direction of a topic name. It outlasts the topic's partitions and IDs on both clusters.</summary>
 /// <param name="Topic">The name on the source, or <see cref="NewTopics"/>. A filter has its connector's name instead.</param>
-internal abstract record TopicMark(string Topic) : IndexMark
+internal closed record TopicMark(string Topic) : IndexMark
 {
     public const short Version = 3;
 
@@ -46,7 +46,7 @@ internal abstract record TopicMark(string Topic) : IndexMark
         {
             ClaimMark => Kind.Claim,
             HandoverMark => Kind.Handover,
-            _ => Kind.Filter,
+            FilterMark => Kind.Filter,
         };
         writer.WriteInt16(Version);
         writer.WriteText(Topic);

@@ -8,7 +8,7 @@ internal sealed record ProtoOption(string[] Path, OptionValue Value)
     public string Name => string.Join('.', Path);
 }
 
-internal abstract record OptionValue
+internal closed record OptionValue
 {
     /// <summary>A number or an identifier.</summary>
     public sealed record Literal(string Text) : OptionValue;
