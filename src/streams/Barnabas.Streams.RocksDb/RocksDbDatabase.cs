@@ -26,12 +26,13 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
     private static readonly EnvOptions Files = new();
 
     private readonly RocksDb _database = RocksDb.Open(options.Native, path);
-    private readonly ReadOptions _bounded = new();
     private readonly HashSet<Iterator> _snapshots = [];
     private readonly Lock _closing = new();
     private long _memtableBytes;
     private bool _isSmall;
     private bool _isClosed;
+
+    public RangeReader Ranges => field ??= new(_database);
 
     public StoreSize Size
     {
@@ -47,25 +48,6 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
 
     public byte[]? Get(ReadOnlySpan<byte> key) => _database.Get(key);
 
-    /// <summary>The entries from <paramref name="from"/>, inclusive, to <paramref name="end"/>, exclusive.</summary>
-    public unsafe List<Entry> Range(byte[]? from, byte[]? end, int limit)
-    {
-        var found = new List<Entry>();
-        // With an upper bound the iterator does not step over the deleted keys after the range.
-        fixed (byte* bound = end)
-        {
-            using var iterator = _database.NewIterator(readOptions: _bounded.SetIterateUpperBound(bound, (ulong)(end?.Length ?? 0)));
-            for (iterator.Seek(from ?? []); iterator.Valid(); iterator.Next())
-            {
-                found.Add(Read(iterator.GetKeySpan(), iterator.GetValueSpan()));
-                if (found.Count == limit)
-                    break;
-            }
-            CheckStatus(iterator);
-        }
-        return found;
-    }
-
     /// <summary>Lazily reads a key range, with an inclusive start and an exclusive end, from a snapshot taken when the enumeration starts.</summary>
     public IEnumerable<Entry> Snapshot(byte[]? from, byte[]? end)
     {
@@ -78,7 +60,7 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
                 yield return Read(iterator.GetKeySpan(), iterator.GetValueSpan());
                 ObjectDisposedException.ThrowIf(_isClosed, this);
             }
-            CheckStatus(iterator);
+            RangeReader.CheckStatus(iterator);
         }
         finally
         {
@@ -91,9 +73,18 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
     public void Write(EntryBuffer changes)
     {
         using var batch = new WriteBatch();
+        // Range reads step over every tombstone, and most sessions and unmatched records are deleted before they reach the database. Such deletions are
+        // omitted, until too many lookups have found their key.
+        var spareLookups = changes.IsReadByRange ? 1 + changes.ChangeCount / 16 : 0;
         changes.TakeChanges(
             (key, stored) =>
             {
+                if (stored.IsEmpty && spareLookups > 0)
+                {
+                    if (Get(key) is null)
+                        return;
+                    spareLookups--;
+                }
                 if (stored.IsEmpty)
                     batch.Delete(key);
                 else
@@ -135,6 +126,7 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
         {
             Native.Instance.rocksdb_sstfilewriter_destroy(writer);
         }
+        Ranges.Release();
         _database.IngestExternalFiles([file], Moved);
         if (_isSmall)
             SelectTableFormat();
@@ -150,6 +142,7 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
     {
         if (_isSmall)
             SelectTableFormat();
+        Ranges.Release();
         _database.Flush(Awaited);
         _memtableBytes = 0;
     }
@@ -159,15 +152,13 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
         foreach (var abandoned in _snapshots)
             abandoned.Dispose();
         _snapshots.Clear();
+        Ranges.Release();
         lock (_closing)
         {
             _isClosed = true;
             _database.Dispose();
         }
     }
-
-    // A file that cannot be read must not look like the end of the range.
-    private static void CheckStatus(Iterator iterator) => Native.Instance.rocksdb_iter_get_error(iterator.Handle);
 
     private long Property(string name) => long.Parse(_database.GetProperty("rocksdb." + name), CultureInfo.InvariantCulture);
 
@@ -186,6 +177,7 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
 
     private void Write(WriteBatch batch)
     {
+        Ranges.Release();
         _database.Write(batch, usesWriteAheadLog ? WithLog : WithoutLog);
         if (_memtableBytes < budget.BufferBytes)
             return;

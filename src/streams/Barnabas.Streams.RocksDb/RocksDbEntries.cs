@@ -7,8 +7,8 @@ using Checkpoint = Barnabas.Streams.State.Checkpoint;
 namespace Barnabas.Streams;
 
 /// <summary>
-/// A store in RocksDB, behind an <see cref="EntryBuffer"/>. Changes are written when the buffer is full or an operation needs the whole database. After a
-/// failure every operation fails, because changes may be lost. Not thread-safe.
+/// A store in RocksDB, behind an <see cref="EntryBuffer"/>. Reads merge the two, and changes are written when the buffer is full or an operation needs the
+/// whole database. After a failure every operation fails, because changes may be lost. Not thread-safe.
 /// </summary>
 internal sealed class RocksDbEntries : IEngineEntries, IPersistentEntries
 {
@@ -110,7 +110,19 @@ internal sealed class RocksDbEntries : IEngineEntries, IPersistentEntries
     public void Load(ReadOnlySpan<byte> key, BorrowedBytes value, long timestamp) =>
         Change(key, value.HasValue ? Stored(value.Span, timestamp) : [], isLoading: true);
 
-    public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit) => Run(() => WriteBufferedChanges().Range(from, After(to), limit));
+    public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit)
+    {
+        try
+        {
+            return Read(from, After(to), limit);
+        }
+        catch (Exception error) when (IsEngineFailure(error))
+        {
+            throw Fail(error);
+        }
+    }
+
+    public int ReserveFilterBytes() => (int)(_buffer.ReservedBytes = _budget.BufferBytes / 4);
 
     public IEnumerable<Entry> Snapshot(byte[]? from, byte[]? to)
     {
@@ -123,14 +135,14 @@ internal sealed class RocksDbEntries : IEngineEntries, IPersistentEntries
     public void RemoveRange(byte[] from, byte[] end) =>
         Run(() =>
         {
-            var first = WriteBufferedChanges().Range(from, end, MinRangeDeletionKeys);
+            var first = Read(from, end, MinRangeDeletionKeys);
             if (first.Count < MinRangeDeletionKeys)
             {
                 foreach (var entry in first)
                     Remove(entry.Key);
                 return;
             }
-            Database.DeleteRange(from, end);
+            WriteBufferedChanges().DeleteRange(from, end);
             _buffer.Clear();
         });
 
@@ -176,7 +188,8 @@ internal sealed class RocksDbEntries : IEngineEntries, IPersistentEntries
             _folder.WriteCheckpoint(checkpoint);
         });
 
-    public void PrepareCommit() => Run(() => _isOnlyCopy ? WriteBufferedChanges() : Database);
+    // An idle store must not keep its iterator, which holds memory and files.
+    public void PrepareCommit() => Run(() => (_isOnlyCopy ? WriteBufferedChanges() : Database).Ranges.Release());
 
     public void Dispose()
     {
@@ -217,6 +230,12 @@ internal sealed class RocksDbEntries : IEngineEntries, IPersistentEntries
         (Checkpoint, UnloggedRows) = (null, UnloggedRows.None);
         _folder.Empty();
         OpenDatabase();
+    }
+
+    private List<Entry> Read(byte[]? from, byte[]? end, int limit)
+    {
+        var database = _buffer.IsLoading ? WriteBufferedChanges() : Database;
+        return _buffer.Merge(database.Ranges.Read(from, end, limit, _buffer), from, end, limit);
     }
 
     private void Change(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, bool isLoading)

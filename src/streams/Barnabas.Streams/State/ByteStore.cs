@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Barnabas.Protocol.Records;
 
 namespace Barnabas.Streams.State;
@@ -24,8 +25,8 @@ internal sealed class Entry(byte[] key, byte[] value, long timestamp)
 
 /// <summary>The retention of a store, relative to its latest timestamp. Expired entries are hidden first and deleted later in bulk.</summary>
 /// <param name="Milliseconds">The retention period.</param>
-/// <param name="TimeOf">Extracts the timestamp from an entry's key.</param>
-internal sealed record Retention(long Milliseconds, Func<ReadOnlySpan<byte>, long> TimeOf)
+/// <param name="WindowLength">The length of the window at the end of an entry's key. It begins with the entry's timestamp.</param>
+internal sealed record Retention(long Milliseconds, int WindowLength)
 {
     // The minimum segment interval of Java's stores.
     private const long MinSegmentMilliseconds = 60_000;
@@ -41,6 +42,8 @@ internal sealed record Retention(long Milliseconds, Func<ReadOnlySpan<byte>, lon
 
     /// <summary>The length of the segments that expire as a whole.</summary>
     public long SegmentMilliseconds => Math.Max(Milliseconds / 2, MinSegmentMilliseconds);
+
+    public long TimeOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[^WindowLength..]);
 
     public bool IsExpired(long time, long newest) => IsInclusive ? time < newest - Milliseconds : time <= newest - Milliseconds;
 
@@ -121,7 +124,7 @@ internal sealed class ByteStore : IDisposable
 
     /// <summary>Returns the windows of one record key in an inclusive range of windowed keys, in time order.</summary>
     public IReadOnlyList<Entry> Windows(byte[] from, byte[] to) =>
-        _segments!.Windows(from, to) is var found && HidesExpired && found.Count > 0 ? [.. found.Where(entry => !IsOver(entry.Key))] : found;
+        _segments!.Windows(from, to) is var found && found is [var oldest, ..] && IsHidden(oldest.Key) ? [.. found.Where(entry => !IsOver(entry.Key))] : found;
 
     /// <summary>The windows of all keys between two inclusive times, in the order of <see cref="Retention.CompareByTime"/>.</summary>
     public IEnumerable<Entry> Between(long from, long to) => _segments!.Between(from, to).Where(entry => Retention!.ShowsOldByTime || !IsHidden(entry.Key));

@@ -223,7 +223,13 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
         value is null ? default : new(values.Deserializer.Deserialize(value, isNull: false, new SerializationContext(changelog, IsKey: false)), true);
 
     // Java's hash of an array of bytes.
-    private static int HashOf(byte[] key) => key.Aggregate(1, (hash, one) => unchecked(31 * hash + (sbyte)one));
+    private static int HashOf(byte[] key)
+    {
+        var hash = 1;
+        foreach (var one in key)
+            hash = unchecked(31 * hash + (sbyte)one);
+        return hash;
+    }
 
     private void Write(BufferedChange waiting)
     {

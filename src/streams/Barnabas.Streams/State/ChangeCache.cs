@@ -55,6 +55,7 @@ internal sealed class ChangeCache(ChangePool pool)
     private HashSet<CachedChange>? _changes;
     private HashSet<CachedChange>.AlternateLookup<ReadOnlySpan<byte>> _byKey;
     private SortedSet<CachedChange>? _sorted;
+    private SortedSet<CachedChange>? _sortedValues;
     private CachedChange? _lastFound;
     private long _number;
 
@@ -76,8 +77,10 @@ internal sealed class ChangeCache(ChangePool pool)
     /// <summary>Sets the value of a key and returns its cached change. The caller sets the change's other properties.</summary>
     public CachedChange Put(ReadOnlySpan<byte> key, BorrowedBytes value)
     {
+        var hadValue = false;
         if (Find(key) is { } change)
         {
+            hadValue = change.Value.HasValue;
             Bytes -= change.Size;
             change.Fill(key, value);
         }
@@ -91,20 +94,21 @@ internal sealed class ChangeCache(ChangePool pool)
             _changes.Add(change);
             _sorted?.Add(change);
         }
+        if (hadValue && !value.HasValue)
+            _sortedValues?.Remove(change);
+        else if (!hadValue && value.HasValue)
+            _sortedValues?.Add(change);
         Bytes += change.Size;
         change.Number = ++_number;
         return change;
     }
 
     /// <summary>The changes from one key to another, both included, in the order of their keys; null for no bound.</summary>
-    public IEnumerable<CachedChange> Range(byte[]? from, byte[]? to)
-    {
-        if (Count == 0)
-            return [];
-        _sorted ??= new(All, ByKey.Instance);
-        var (lowest, highest) = (new CachedChange().Fill(from, default), to is null ? _sorted.Max! : new CachedChange().Fill(to, default));
-        return ByKey.Instance.Compare(lowest, highest) > 0 ? [] : _sorted.GetViewBetween(lowest, highest);
-    }
+    public IEnumerable<CachedChange> Range(byte[]? from, byte[]? to) => Count == 0 ? [] : Between(_sorted ??= new(All, ByKey.Instance), from, to);
+
+    /// <summary>Like <see cref="Range"/>, but without the deletions, of which a session leaves one for each of its records.</summary>
+    public IEnumerable<CachedChange> Values(byte[] from, byte[] to) =>
+        Count == 0 ? [] : Between(_sortedValues ??= new(All.Where(change => change.Value.HasValue), ByKey.Instance), from, to);
 
     /// <summary>Empties the cache and passes on its changes in the order of their last update. The callback may add new changes.</summary>
     public void Drain(Action<ReadOnlySpan<CachedChange>> take)
@@ -116,11 +120,17 @@ internal sealed class ChangeCache(ChangePool pool)
         var changes = rented.AsSpan(0, table.Count);
         if (!IsInUpdateOrder(changes))
             changes.Sort(static (one, other) => one.Number.CompareTo(other.Number));
-        (_changes, _byKey, _sorted, _lastFound, _number, Bytes) = (null, default, null, null, 0, 0);
+        (_changes, _byKey, _sorted, _sortedValues, _lastFound, _number, Bytes) = (null, default, null, null, null, 0, 0);
         take(changes);
         changes.Clear();
         ArrayPool<CachedChange>.Shared.Return(rented);
         pool.Return(table);
+    }
+
+    private static SortedSet<CachedChange> Between(SortedSet<CachedChange> sorted, byte[]? from, byte[]? to)
+    {
+        var (lowest, highest) = (new CachedChange().Fill(from, default), to is null ? sorted.Max! : new CachedChange().Fill(to, default));
+        return ByKey.Instance.Compare(lowest, highest) > 0 ? [] : sorted.GetViewBetween(lowest, highest);
     }
 
     private static bool IsInUpdateOrder(ReadOnlySpan<CachedChange> changes)

@@ -184,8 +184,8 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
     public IReadOnlyList<(TKey Key, ValueAndTimestamp<TValue> Value)> Windows(TKey from, TKey to)
     {
         var (first, last) = (SerializeKey(from).ToArray()!, SerializeKey(to).ToArray()!);
-        var cached = _cache.Range(first, last).Where(change => change.KeySpan.Length == first.Length).Select(CopyOf);
-        return [.. Merge(bytes.Windows(first, last), cached, ByteOrder.Instance.Compare)];
+        var cached = _cache.Values(first, last).Where(change => change.KeySpan.Length == first.Length).Select(CopyOf);
+        return [.. Merge(bytes.Windows(first, last).Where(entry => _cache.Find(entry.Key) is null), cached, ByteOrder.Instance.Compare)];
     }
 
     /// <summary>The windows of all keys between two inclusive times, oldest first. They are read lazily, and the caller may change the store.</summary>

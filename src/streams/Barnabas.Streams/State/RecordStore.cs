@@ -8,6 +8,7 @@ namespace Barnabas.Streams.State;
 internal sealed class RecordStore<TKey, TValue>(ByteStore bytes, Serde<TKey> keys, Serde<TValue> values, string changelog)
 {
     private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly ArrayBufferWriter<byte> _valueBuffer = new();
     private int _number;
     private long _restoredUntil = long.MinValue;
 
@@ -24,7 +25,7 @@ internal sealed class RecordStore<TKey, TValue>(ByteStore bytes, Serde<TKey> key
 
     public void Put(TKey key, Processing.Maybe<TValue> value, long time)
     {
-        var data = value.HasValue ? values.BytesOf(value.Value, _buffer, new SerializationContext(changelog, IsKey: false)) : null;
+        var data = value.HasValue ? values.Lend(value.Value, _valueBuffer, new SerializationContext(changelog, IsKey: false)) : default;
         byte[] name;
         do
         {
@@ -32,7 +33,7 @@ internal sealed class RecordStore<TKey, TValue>(ByteStore bytes, Serde<TKey> key
             name = NameOf(key, time, _number);
         } while (time <= _restoredUntil && bytes.Entries.Find(name) is not null);
         // A record with a null value is only logged. It neither joins nor deletes another record.
-        if (data is null)
+        if (!data.HasValue)
             bytes.Log(name, null, time);
         else
             bytes.Put(name, data, time);
@@ -41,15 +42,12 @@ internal sealed class RecordStore<TKey, TValue>(ByteStore bytes, Serde<TKey> key
     /// <summary>Returns the records of a key in an inclusive time range, in order.</summary>
     public IEnumerable<(long Time, TValue Value)> Find(TKey key, long from, long to)
     {
-        return bytes
-            .Windows(NameOf(key, from, 0), NameOf(key, to, int.MaxValue))
-            .Select(entry =>
-                (
-                    BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(entry.Key.Length - WindowBytes.Length(WindowFormat.StoredTime))),
-                    values.Deserializer.Deserialize(entry.Value, isNull: false, new SerializationContext(changelog, IsKey: false))
-                )
-            );
+        var found = bytes.Windows(NameOf(key, from, 0), NameOf(key, to, int.MaxValue));
+        return found.Count == 0 ? [] : found.Select(RecordOf);
     }
+
+    private (long Time, TValue Value) RecordOf(Entry entry) =>
+        (bytes.Retention!.TimeOf(entry.Key), values.Deserializer.Deserialize(entry.Value, isNull: false, new SerializationContext(changelog, IsKey: false)));
 
     private byte[] NameOf(TKey key, long time, int number)
     {

@@ -26,6 +26,7 @@ internal sealed class SegmentedEntries : IEntries
 
     private readonly IEngineEntries _entries;
     private readonly Retention _retention;
+    private readonly SegmentFilters _filters;
     private readonly byte[] _layout = new byte[1 + sizeof(long) + 1];
     private byte[] _name = new byte[64];
     private long _savedNewest = long.MinValue;
@@ -40,6 +41,7 @@ internal sealed class SegmentedEntries : IEntries
     public SegmentedEntries(IEngineEntries entries, Retention retention)
     {
         (_entries, _retention) = (entries, retention);
+        _filters = new(entries, retention.WindowLength, (segment, limit) => [.. RangeOf(segment, null, null, limit).Select(entry => entry.Key)]);
         (_layout[0], _layout[^1]) = (Format, retention.IsIndexed ? Index : Data);
         BinaryPrimitives.WriteInt64BigEndian(_layout.AsSpan(1), retention.SegmentMilliseconds);
         var header = entries.Find(HeaderName);
@@ -109,6 +111,7 @@ internal sealed class SegmentedEntries : IEntries
             return;
         if (_retention.IsIndexed)
             _entries.Put(IndexName(segment, key), [], 0);
+        _filters.Add(segment, key);
         _entries.Put(DataName(segment, key), value, timestamp);
     }
 
@@ -127,31 +130,32 @@ internal sealed class SegmentedEntries : IEntries
             return;
         if (_retention.IsIndexed && value.HasValue)
             _entries.Load(IndexName(segment, key), Array.Empty<byte>(), 0);
+        _filters.Add(segment, key);
         _entries.Load(DataName(segment, key), value, timestamp);
         if (_retention.IsIndexed && !value.HasValue)
             _entries.Load(IndexName(segment, key), default, 0);
     }
 
     public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit) =>
-        [
-            .. Segments(0, long.MaxValue)
-                .SelectMany(segment => _entries.Range(NameOf(segment, Data, from), LastName(segment, to), limit))
-                .Select(WithoutPrefix)
-                .OrderBy(entry => entry.Key, ByteOrder.Instance)
-                .Take(limit),
-        ];
+        [.. Segments(0, long.MaxValue).SelectMany(segment => RangeOf(segment, from, to, limit)).OrderBy(entry => entry.Key, ByteOrder.Instance).Take(limit)];
 
     /// <summary>Returns the windows of one record key in an inclusive range of windowed keys, in time order.</summary>
     public IReadOnlyList<Entry> Windows(byte[] from, byte[] to)
     {
-        var found = new List<Entry>();
-        foreach (var segment in Segments(_retention.TimeOf(from), _retention.TimeOf(to)))
+        List<Entry>? found = null;
+        var (first, last) = SegmentRange(_retention.TimeOf(from), _retention.TimeOf(to));
+        for (var segment = first; segment <= last; segment++)
         {
-            foreach (var entry in _entries.Range(NameOf(segment, Data, from), NameOf(segment, Data, to)))
-                if (entry.Key.Length == DataPrefix + from.Length)
-                    found.Add(WithoutPrefix(entry));
+            if (!_filters.MayContain(segment, from))
+                continue;
+            var entries = _entries.Range(NameOf(segment, Data, from), NameOf(segment, Data, to));
+            if (entries.Count == 0)
+                _filters.OnEmptyRead(segment);
+            for (var index = 0; index < entries.Count; index++)
+                if (entries[index].Key.Length == DataPrefix + from.Length)
+                    (found ??= []).Add(WithoutPrefix(entries[index]));
         }
-        return found;
+        return (IReadOnlyList<Entry>?)found ?? [];
     }
 
     /// <summary>
@@ -178,6 +182,7 @@ internal sealed class SegmentedEntries : IEntries
         _entries.Clear();
         (Newest, _oldestSegment, _removedUntil, _deferredFrom) = (long.MinValue, 0, 0, null);
         _lastExpiry = default;
+        _filters.RemoveBefore(long.MaxValue);
         SaveHeader();
     }
 
@@ -224,13 +229,19 @@ internal sealed class SegmentedEntries : IEntries
             ? new(key.ToArray(), entry.Value, entry.Timestamp)
             : null;
 
+    private IEnumerable<Entry> RangeOf(long segment, byte[]? from, byte[]? to, int limit) =>
+        _entries.Range(NameOf(segment, Data, from), LastName(segment, to), limit).Select(WithoutPrefix);
+
     private long KeysOf(long entries) => Math.Max(0, entries - 1) / (_retention.IsIndexed ? 2 : 1);
 
     private long SegmentOf(long time) => time / _retention.SegmentMilliseconds;
 
+    private (long First, long Last) SegmentRange(long from, long to) =>
+        from > to ? (0, -1) : (Math.Max(_oldestSegment, SegmentOf(from)), SegmentOf(Math.Min(to, Newest)));
+
     private IEnumerable<long> Segments(long from, long to)
     {
-        for (var segment = Math.Max(_oldestSegment, SegmentOf(from)); from <= to && segment <= SegmentOf(Math.Min(to, Newest)); segment++)
+        for (var segment = SegmentRange(from, to).First; segment <= SegmentRange(from, to).Last; segment++)
             yield return segment;
     }
 
@@ -248,6 +259,7 @@ internal sealed class SegmentedEntries : IEntries
         if (_retention.OldestSegment(time) is var oldest && oldest > _oldestSegment)
         {
             _oldestSegment = oldest;
+            _filters.RemoveBefore(oldest);
             if (_deferredFrom is null)
                 RemoveExpired();
         }

@@ -113,6 +113,9 @@ internal interface IEngineEntries : IEntries
     /// <summary>Whether the store has no changelog and was emptied when it was opened, because an earlier version left it incomplete.</summary>
     bool WasStale => false;
 
+    /// <summary>Sets aside a part of the store's memory for <see cref="SegmentFilters"/>, in place of any earlier reservation, and returns its size.</summary>
+    int ReserveFilterBytes() => 0;
+
     /// <summary>Removes the keys from <paramref name="from"/>, inclusive, to <paramref name="end"/>, exclusive.</summary>
     void RemoveRange(byte[] from, byte[] end);
 

@@ -83,7 +83,7 @@ internal static class WindowBytes
 
     /// <summary>Creates the retention of a window store, based on the timestamp in the key suffix.</summary>
     public static Retention Retention(WindowFormat format, TimeSpan time) =>
-        new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, key => BinaryPrimitives.ReadInt64BigEndian(key[^Length(format)..]));
+        new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, Length(format));
 
     public static Serde<Windowed<TKey>> Serde<TKey>(Serde<TKey> keys, WindowFormat format, long size = 0)
     {
