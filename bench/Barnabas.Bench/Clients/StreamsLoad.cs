@@ -7,7 +7,7 @@ namespace Barnabas.Bench.Clients;
 /// <summary>Barnabas.Streams equivalents of the Kafka Streams applications in StreamsLoad.java. Each runs in a separate process.</summary>
 internal static class StreamsLoad
 {
-    /// <summary>Runs <c>map|count|window|large|join at_least_once|exactly_once_v2 SERVERS INPUT OUTPUT TABLE RECORDS</c>, and prints the results.</summary>
+    /// <summary>Runs <c>KIND at_least_once|exactly_once_v2 SERVERS INPUT OUTPUT OTHER_INPUT RECORDS [KEYS]</c>, and prints the results.</summary>
     public static async Task RunAsync(string[] arguments)
     {
         if (arguments[0] == "table")
@@ -25,37 +25,61 @@ internal static class StreamsLoad
         var meter = new Meter(records);
         var (seen, end) = (0, new TaskCompletionSource());
         var builder = new StreamsBuilder();
-        var stream = builder
-            .Stream<string, string>(topic)
-            .Peek(
-                (_, _) =>
-                {
-                    var number = Interlocked.Increment(ref seen);
-                    if (number == meter.WarmUp)
-                        meter.Start();
-                    else if (number == records)
-                        end.TrySetResult();
-                }
-            );
+        var keys = arguments.Length > 7 ? int.Parse(arguments[7], CultureInfo.InvariantCulture) : 0;
         switch (kind)
         {
             case "map":
-                stream.MapValues(value => value + "!").To(output);
+                Input().MapValues(value => value + "!").To(output);
                 break;
             case "count":
-                stream.GroupByKey().Count().ToStream().To(output);
+                Input().GroupByKey().Count().ToStream().To(output);
                 break;
             case "window" or "large":
                 var size = kind == "large" ? TimeSpan.FromDays(30) : TimeSpan.FromMinutes(1);
-                stream.GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(size)).Count().ToStream((key, _) => key.Key).To(output);
+                Input().GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(size)).Count().ToStream((key, _) => key.Key).To(output);
                 break;
             case "join":
-                stream.Join(builder.Table<string, string>(table), (value, row) => value + row).To(output);
+                Input().Join(builder.Table<string, string>(table), (value, row) => value + row).To(output);
+                break;
+            case "stream-join":
+                var windows = JoinWindows.OfTimeDifferenceAndGrace(TimeSpan.FromMilliseconds(keys / 2), TimeSpan.FromMinutes(1));
+                builder
+                    .Stream<string, string>(topic)
+                    .Join(builder.Stream<string, string>(table), (left, right) => left + right, windows)
+                    .Peek((_, _) => Count())
+                    .To(output);
+                break;
+            case "suppress":
+                Input()
+                    .GroupByKey()
+                    .WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMilliseconds(2 * keys)))
+                    .Count()
+                    .Suppress(Suppressed.UntilWindowCloses())
+                    .ToStream((key, _) => key.Key)
+                    .To(output);
+                break;
+            case "foreign-key-join":
+                // A row counts once, when it is joined with the last value of its foreign key.
+                var isJoined = new bool[records];
+                builder
+                    .Table<string, string>(topic)
+                    .Join(builder.Table<string, string>(table), (string row) => row[..8], (row, foreign) => foreign + row)
+                    .ToStream()
+                    .Peek(
+                        (key, value) =>
+                        {
+                            if (value is ['n', ..] && !Interlocked.Exchange(ref isJoined[int.Parse(key, CultureInfo.InvariantCulture)], true))
+                                Count();
+                        }
+                    )
+                    .To(output);
                 break;
             default:
                 throw new ArgumentException(kind);
         }
-        var options = Options(topic + "-here", arguments[2], ("processing.guarantee", arguments[1]), ("statestore.cache.max.bytes", "67108864"));
+        // A cache would postpone the work of these operators until after the measurement.
+        var cacheBytes = kind is "suppress" or "foreign-key-join" ? "0" : "67108864";
+        var options = Options(topic + "-here", arguments[2], ("processing.guarantee", arguments[1]), ("statestore.cache.max.bytes", cacheBytes));
         using var folder = new TemporaryFolder();
         await using var streams = new KafkaStreams(builder.Build(), options with { StoreEngine = RocksDbStores.In(folder.Path) });
         await streams.StartAsync();
@@ -65,6 +89,17 @@ internal static class StreamsLoad
             return;
         using var process = Process.GetCurrentProcess();
         Console.WriteLine(process.PeakWorkingSet64 / (1024 * 1024));
+
+        KStream<string, string> Input() => builder.Stream<string, string>(topic).Peek((_, _) => Count());
+
+        void Count()
+        {
+            var number = Interlocked.Increment(ref seen);
+            if (number == meter.WarmUp)
+                meter.Start();
+            else if (number == records)
+                end.TrySetResult();
+        }
     }
 
     // Materializes a topic as an on-disk table for the given number of changes. Prints the elapsed and CPU seconds, then verifies the key count.

@@ -1,10 +1,11 @@
-// What StreamsLoad.cs does, with Kafka's own library. usage: java StreamsLoad.java map|count|window|large|join GUARANTEE SERVERS INPUT OUTPUT TABLE RECORDS
+// What StreamsLoad.cs does, with Kafka's own library. usage: java StreamsLoad.java KIND GUARANTEE SERVERS INPUT OUTPUT OTHER_INPUT RECORDS [KEYS]
 import java.lang.management.ManagementFactory;
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.*;
@@ -28,27 +29,45 @@ public class StreamsLoad {
             return;
         }
         String topic = args[3], output = args[4];
-        int records = Integer.parseInt(args[6]), warmUp = records / 3;
+        int records = Integer.parseInt(args[6]), warmUp = records / 3, keys = args.length > 7 ? Integer.parseInt(args[7]) : 0;
         AtomicInteger seen = new AtomicInteger();
         CountDownLatch end = new CountDownLatch(1);
         StreamsBuilder builder = new StreamsBuilder();
-        KStream<String, String> stream = builder.<String, String>stream(topic).peek((key, value) -> {
+        ForeachAction<String, String> counter = (key, value) -> {
             int number = seen.incrementAndGet();
             if (number == warmUp) { cpu = cpu(); begin = System.nanoTime(); }
             else if (number == records) end.countDown();
-        });
+        };
+        Supplier<KStream<String, String>> input = () -> builder.<String, String>stream(topic).peek(counter);
         switch (args[0]) {
-            case "map" -> stream.mapValues(value -> value + "!").to(output);
-            case "count" -> stream.groupByKey().count().toStream().to(output, Produced.with(Serdes.String(), Serdes.Long()));
-            case "window", "large" -> stream.groupByKey()
+            case "map" -> input.get().mapValues(value -> value + "!").to(output);
+            case "count" -> input.get().groupByKey().count().toStream().to(output, Produced.with(Serdes.String(), Serdes.Long()));
+            case "window", "large" -> input.get().groupByKey()
                 .windowedBy(TimeWindows.ofSizeWithNoGrace(args[0].equals("large") ? Duration.ofDays(30) : Duration.ofMinutes(1)))
                 .count().toStream((key, count) -> key.key()).to(output, Produced.with(Serdes.String(), Serdes.Long()));
-            case "join" -> stream.join(builder.<String, String>table(args[5]), (value, row) -> value + row).to(output);
+            case "join" -> input.get().join(builder.<String, String>table(args[5]), (value, row) -> value + row).to(output);
+            case "stream-join" -> builder.<String, String>stream(topic)
+                .join(builder.<String, String>stream(args[5]), (left, right) -> left + right,
+                    JoinWindows.ofTimeDifferenceAndGrace(Duration.ofMillis(keys / 2), Duration.ofMinutes(1)))
+                .peek(counter).to(output);
+            case "suppress" -> input.get().groupByKey(Grouped.with(Serdes.String(), Serdes.String()))
+                .windowedBy(TimeWindows.ofSizeWithNoGrace(Duration.ofMillis(2 * keys)))
+                .count().suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded()))
+                .toStream((key, count) -> key.key()).to(output, Produced.with(Serdes.String(), Serdes.Long()));
+            case "foreign-key-join" -> {
+                boolean[] isJoined = new boolean[records];
+                builder.<String, String>table(topic)
+                    .join(builder.<String, String>table(args[5]), (String row) -> row.substring(0, 8), (String row, String foreign) -> foreign + row)
+                    .toStream().peek((key, value) -> {
+                        int row = Integer.parseInt(key);
+                        if (value != null && value.startsWith("n") && !isJoined[row]) { isJoined[row] = true; counter.apply(key, value); }
+                    }).to(output);
+            }
             default -> throw new IllegalArgumentException(args[0]);
         }
         Properties config = config(topic + "-there", args[2]);
         config.put("processing.guarantee", args[1]);
-        config.put("statestore.cache.max.bytes", "67108864");
+        config.put("statestore.cache.max.bytes", args[0].equals("suppress") || args[0].equals("foreign-key-join") ? "0" : "67108864");
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
         streams.start();
         end.await();

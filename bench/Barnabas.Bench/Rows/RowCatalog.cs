@@ -70,6 +70,11 @@ internal static class RowCatalog
             foreach (var kind in (string[])["map", "count", "window", "join"])
                 yield return new StreamsRow(kind, isExactlyOnce);
         }
+        foreach (var (kind, manyKeys) in ((string, int)[])[("stream-join", 600_000), ("suppress", 100_000), ("foreign-key-join", 100_000)])
+        {
+            yield return new StreamsOperatorRow(kind, 1_000);
+            yield return new StreamsOperatorRow(kind, manyKeys);
+        }
         yield return new StreamsRestoreRow();
         yield return new StreamsLargeStateRow();
         yield return new OutboxRow();
