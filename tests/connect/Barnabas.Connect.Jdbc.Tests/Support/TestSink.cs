@@ -15,8 +15,13 @@ internal sealed class TestSink : IErrantRecordReporter, IAsyncDisposable
 
     public List<(long Offset, string Reason)> Rejected { get; } = [];
 
-    public static async Task<TestSink> StartAsync(TestDatabase database, params string[] settings)
+    public static Task<TestSink> StartAsync(TestDatabase database, params string[] settings) => StartAsync(database.Config(), settings);
+
+    public static async Task<TestSink> StartAsync(Dictionary<string, string> login, params string[] settings)
     {
+        var config = new Dictionary<string, string>(login) { ["connection.attempts"] = "1" };
+        foreach (var setting in settings.Select(setting => setting.Split('=', 2)))
+            config[setting[0]] = setting[1];
         var sink = new TestSink();
         var errants = settings.Contains("errors.tolerance=none") ? null : sink;
         var context = new SinkTaskContext
@@ -27,7 +32,7 @@ internal sealed class TestSink : IErrantRecordReporter, IAsyncDisposable
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
         };
-        await sink._task.StartAsync(context, database.Config(["connection.attempts=1", .. settings]), CancellationToken.None);
+        await sink._task.StartAsync(context, config, CancellationToken.None);
         return sink;
     }
 

@@ -16,7 +16,7 @@ internal static class AnyValue
 }
 
 /// <summary>
-/// The value of a field that a schemaless record lacks. Unlike a null, it gives a new row the column's default, and leaves the column of an existing row
+/// The value of a field that a record lacks. Unlike a null, it gives a new row the column's default, and leaves the column of an existing row
 /// unchanged. It lets records with different fields share a statement.
 /// </summary>
 internal sealed class Absent

@@ -24,8 +24,13 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     private const string ChecksQuery = "SELECT check_clause FROM information_schema.check_constraints WHERE constraint_schema = {0} AND table_name = {1}";
     private const string TriggersQuery =
-        "SELECT trigger_name FROM information_schema.triggers WHERE event_object_schema = {0} AND event_object_table = {1} "
-        + "AND event_manipulation = 'INSERT' AND action_timing = 'BEFORE'";
+        "SELECT CONCAT(action_timing, ' ', event_manipulation) FROM information_schema.triggers WHERE event_object_schema = {0} AND event_object_table = {1}";
+    private const string ParentsQuery =
+        "SELECT CONCAT(HEX(referenced_table_schema), ':', referenced_table_name) FROM information_schema.key_column_usage "
+        + "WHERE table_schema = {0} AND table_name = {1} AND referenced_table_name IS NOT NULL";
+    private const string KeyCollationsQuery =
+        "SELECT collation_name FROM information_schema.columns "
+        + "WHERE table_schema = {0} AND table_name = {1} AND column_key = 'PRI' AND collation_name IS NOT NULL";
     private const string UniqueKeysQuery =
         "SELECT CONCAT(HEX(index_name), ':', COALESCE(column_name, '')) FROM information_schema.statistics "
         + "WHERE table_schema = {0} AND table_name = {1} AND non_unique = 0";
@@ -33,6 +38,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     private string? _keyCollation;
     private bool _isMariaDb;
+    private (DbTransaction Transaction, string Mode, MySqlSession State)? _session;
 
     public string PreciseTimestampType => "DATETIME(6)";
 
@@ -73,11 +79,18 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             var checks = mayHideJson ? await QueryCatalogAsync(connection, ChecksQuery, table, cancellationToken) : [];
             var targets = columns.Select(column => TargetOf(column, holdsJson: checks.Contains($"json_valid({MySqlText.Identifier(column.Name)})")));
             var keyParts = (await QueryCatalogAsync(connection, UniqueKeysQuery, table, cancellationToken)).ConvertAll(part => part.Split(':', 2));
+            var isBaseTable = await QueryCatalogAsync(connection, TableTypeQuery, table, cancellationToken) is ["BASE TABLE"];
+            var triggers = await QueryCatalogAsync(connection, TriggersQuery, table, cancellationToken);
+            var hasOtherUniqueKey = keyParts.Exists(part => part[0] != Convert.ToHexString("PRIMARY"u8));
+            var collations = await QueryCatalogAsync(connection, KeyCollationsQuery, table, cancellationToken);
+            var hasBinaryText = !hasOtherUniqueKey && collations.Count > 0 && collations.TrueForAll(name => name.EndsWith("_bin", StringComparison.Ordinal));
+            var ancestors = await FindAncestorsAsync(connection, table, cancellationToken);
             return new TargetTable(MySqlText.Identifier(table), [.. targets])
             {
                 UniqueKeys = [.. keyParts.GroupBy(part => part[0], part => part[1]).Select(index => index.ToArray())],
-                LacksUniqueKey = keyParts.Count == 0 && await QueryCatalogAsync(connection, TableTypeQuery, table, cancellationToken) is ["BASE TABLE"],
-                ObservesAssignments = (await QueryCatalogAsync(connection, TriggersQuery, table, cancellationToken)).Count > 0,
+                LacksUniqueKey = keyParts.Count == 0 && isBaseTable,
+                ObservesAssignments = triggers.Contains("BEFORE INSERT"),
+                Dependencies = new(table.Name, IsObserved: !isBaseTable || triggers.Count > 0, hasOtherUniqueKey, hasBinaryText, ancestors),
             };
         }
         await using var command = connection.CreateCommand();
@@ -200,7 +213,9 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         // Otherwise the key 0 would insert a new row with a generated key each time.
         var mode = write.Keys.Any(key => key.Target.IsIdentity) ? StrictMode + ",NO_AUTO_VALUE_ON_ZERO" : StrictMode;
         var connection = transaction.Connection!;
-        var session = await MySqlSession.RefreshForWriteAsync(connection, mode, cancellationToken);
+        if (_session is not { } known || known.Transaction != transaction || known.Mode != mode)
+            _session = (transaction, mode, await MySqlSession.RefreshForWriteAsync(connection, mode, cancellationToken));
+        var session = _session.Value.State;
         var checksCasts = write.Mode == WriteMode.Delete && write.Keys.Any(key => key.Target.Cast.Length > 0);
 
         // The next statement is built while the server runs the current one. The server's error takes precedence, because it concerns earlier rows.
@@ -244,6 +259,23 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             if ((MySqlErrorCode)reader.GetInt32(1) is MySqlErrorCode.WarningDataOutOfRange or MySqlErrorCode.TruncatedWrongValue)
                 throw new DataException($"The tombstone's key does not fit its column: {MySqlText.Read(reader, 2)}");
         }
+    }
+
+    // The catalog is fast only for one table at a time.
+    private static async Task<List<string>> FindAncestorsAsync(DbConnection connection, TableId table, CancellationToken cancellationToken)
+    {
+        List<TableId> ancestors = [];
+        for (var next = -1; next < ancestors.Count; next++)
+        {
+            foreach (var parent in await QueryCatalogAsync(connection, ParentsQuery, next < 0 ? table : ancestors[next], cancellationToken))
+            {
+                var parts = parent.Split(':', 2);
+                var id = new TableId(Encoding.UTF8.GetString(Convert.FromHexString(parts[0])), parts[1]);
+                if (!ancestors.Contains(id))
+                    ancestors.Add(id);
+            }
+        }
+        return ancestors.ConvertAll(id => id.Name);
     }
 
     private static async Task<List<string>> QueryCatalogAsync(DbConnection connection, string query, TableId table, CancellationToken cancellationToken)

@@ -13,6 +13,7 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
         (select string_agg(concat_ws(':', t.attname, t.atttypid, t.atttypmod, t.attcollation, t.attnotnull,
                     (select md5(d.adbin::text) from pg_attrdef d where d.adrelid = c.oid and d.adnum = t.attnum)), ',' order by t.attnum)
          from pg_attribute t where t.attrelid = c.oid and t.attnum > 0 and not t.attisdropped) || c.relhasrules || {ObservesAssignments}
+        || array(select g.oid from pg_trigger g where g.tgrelid = c.oid union all select i.indexrelid from pg_index i where i.indrelid = c.oid order by 1)::text
         """;
 
     // The trigger types are BEFORE INSERT FOR EACH ROW, which can change the key, and UPDATE OF.
@@ -65,6 +66,27 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
         order by a.attnum
         """;
 
+    // A change also reaches the partitions of a table, and the tables to which it cascades.
+    private const string DependenciesQuery = """
+        with recursive edge(above, below) as (
+          select inhparent, inhrelid from pg_inherits
+          union all
+          select confrelid, conrelid from pg_constraint where contype = 'f' and (confdeltype not in ('a', 'r') or confupdtype not in ('a', 'r'))),
+        reached(oid) as (select to_regclass($1)::oid union select e.below from reached join edge e on e.above = reached.oid),
+        ancestor(oid) as (
+          select confrelid from pg_constraint where contype = 'f' and conrelid = to_regclass($1)
+          union
+          select k.confrelid from ancestor join pg_constraint k on k.conrelid = ancestor.oid and k.contype = 'f')
+        select c.relname::text,
+               c.relkind not in ('r', 'p') or row_security_active(c.oid) or c.relhasrules
+                 or exists (select from reached join pg_trigger g on g.tgrelid = reached.oid where not g.tgisinternal),
+               exists (select from pg_index i where i.indrelid = c.oid and not i.indisprimary and (i.indisunique or i.indisexclusion)),
+               not exists (select from pg_attribute a join pg_collation k on k.oid = a.attcollation
+                           where a.attrelid = c.oid and to_jsonb(k) ->> 'collisdeterministic' = 'false'),
+               array(select p.relname::text from ancestor join pg_class p on p.oid = ancestor.oid order by 1)
+        from pg_class c where c.oid = to_regclass($1)
+        """;
+
     IForeignKeys ISinkDialect.ForeignKeys { get; } = new PostgreSqlForeignKeys();
 
     Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) => write.OmissionWithFlags(column);
@@ -103,7 +125,8 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
             );
         }
 
-        return found;
+        await reader.CloseAsync();
+        return found is null ? null : found with { Dependencies = await ReadDependenciesAsync((NpgsqlConnection)connection, found.Name, cancellationToken) };
     }
 
     public async Task<TargetTable?> RefreshAsync(DbTransaction transaction, TableId table, TargetTable known, CancellationToken cancellationToken)
@@ -191,6 +214,17 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
     }
 
     internal static string Quoted(string identifier) => "\"" + identifier.Replace("\"", "\"\"", StringComparison.Ordinal) + "\"";
+
+    private static async Task<RowDependencies> ReadDependenciesAsync(NpgsqlConnection connection, string table, CancellationToken cancellationToken)
+    {
+        await using var command = new NpgsqlCommand(DependenciesQuery, connection);
+        command.Parameters.Add(new NpgsqlParameter { Value = table });
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        if (!await reader.ReadAsync(cancellationToken))
+            return RowDependencies.Unknown;
+        var ancestors = await reader.GetFieldValueAsync<string[]>(4, cancellationToken);
+        return new(reader.GetString(0), reader.GetBoolean(1), reader.GetBoolean(2), reader.GetBoolean(3), ancestors);
+    }
 
     // A boolean has no automatic cast to a number. That of a float keeps only 6 or 15 digits, and that of a date uses the session's time zone.
     private string? ConversionOf(TargetColumn column, string type) =>

@@ -21,7 +21,7 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
 
     public async Task WriteAsync(IReadOnlyList<object?[]> rows, CancellationToken cancellationToken)
     {
-        if (write.Mode == WriteMode.Insert && write.Table.TakesBulk && Encoders() is { } encoders)
+        if (write.Mode == WriteMode.Insert && write.Table.TakesBulk && _flagged.Count == 0 && Encoders() is { } encoders)
             await CopyAsync(rows, encoders, cancellationToken);
         else if (Statement() is { } statement)
             await ExecuteAsync(rows, statement, cancellationToken);
@@ -59,7 +59,7 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
                 copy.BeginRow(columns.Count);
                 foreach (var (at, encode) in columns)
                 {
-                    if (row[at] is { } value)
+                    if (row[at] is { } value and not Absent)
                         copy.Field(encode, value, zone);
                     else
                         copy.Null();

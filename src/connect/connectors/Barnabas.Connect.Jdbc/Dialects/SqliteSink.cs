@@ -8,6 +8,24 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 /// <summary>The sink dialect for SQLite, in which even quoted identifiers are case-insensitive.</summary>
 internal sealed partial class SqliteSink(TimeZoneInfo zone) : ISinkDialect, IColumnEditor
 {
+    // A conflict clause resolves a collision silently, so the order decides which row stays.
+    private const string DependenciesQuery = """
+        with recursive edge(above, below) as (
+          select lower(k."table"), lower(m.name) from sqlite_master m, pragma_foreign_key_list(m.name) k
+          where m.type = 'table' and (k.on_delete not in ('NO ACTION', 'RESTRICT') or k.on_update not in ('NO ACTION', 'RESTRICT'))),
+        reached(name) as (select lower($table) union select below from reached join edge on above = name),
+        ancestor(name) as (
+          select "table" from pragma_foreign_key_list($table) union select k."table" from ancestor, pragma_foreign_key_list(ancestor.name) k)
+        select t.sql like '%conflict%' or t.sql like 'create virtual%'
+                 or exists (select 1 from sqlite_master where type = 'trigger' and lower(tbl_name) in reached),
+               exists (select 1 from pragma_index_list($table) where "unique" and origin <> 'pk'),
+               t.sql not like '%collate%', a.name
+        from sqlite_master t left join ancestor a where t.type = 'table' and t.name = $table collate nocase order by 4
+        """;
+
+    // The dependencies, by table, are valid for this version of the schema.
+    private readonly Dictionary<TableId, (long Version, RowDependencies Value)> _dependencies = [];
+
     IForeignKeys ISinkDialect.ForeignKeys => new SqliteForeignKeys(this);
 
     Omission ISinkDialect.OmissionOf(TableWrite write, TargetColumn column) => write.OmissionWithFlags(column);
@@ -49,13 +67,19 @@ internal sealed partial class SqliteSink(TimeZoneInfo zone) : ISinkDialect, ICol
             );
         }
 
-        return found;
+        await reader.CloseAsync();
+        return found is null ? null : found with { Dependencies = await ReadDependenciesAsync(connection, table, cancellationToken) };
     }
 
     public async Task<TargetTable?> RefreshAsync(DbTransaction transaction, TableId table, TargetTable known, CancellationToken cancellationToken)
     {
         var current = await FindAsync(transaction.Connection!, table, cancellationToken);
-        return current?.ObservesAssignments == known.ObservesAssignments && current.Columns.SequenceEqual(known.Columns) ? known : current;
+        return
+            current?.ObservesAssignments == known.ObservesAssignments
+            && current.Dependencies == known.Dependencies
+            && current.Columns.SequenceEqual(known.Columns)
+            ? known
+            : current;
     }
 
     public string? TypeFor(Schema schema) => SqliteColumnTypes.TypeFor(schema);
@@ -110,6 +134,28 @@ internal sealed partial class SqliteSink(TimeZoneInfo zone) : ISinkDialect, ICol
         parameter.ParameterName = name;
         parameter.Value = value;
         command.Parameters.Add(parameter);
+    }
+
+    private async Task<RowDependencies> ReadDependenciesAsync(DbConnection connection, TableId table, CancellationToken cancellationToken)
+    {
+        await using var command = connection.CreateCommand();
+        command.CommandText = "pragma schema_version";
+        var version = (long)(await command.ExecuteScalarAsync(cancellationToken))!;
+        if (_dependencies.TryGetValue(table, out var known) && known.Version == version)
+            return known.Value;
+        command.CommandText = DependenciesQuery;
+        Add(command, "$table", table.Name);
+        var found = RowDependencies.Unknown;
+        List<string> ancestors = [];
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            found = new(table.Name, reader.GetBoolean(0), reader.GetBoolean(1), reader.GetBoolean(2), ancestors);
+            if (reader.GetValue(3) is string ancestor)
+                ancestors.Add(ancestor);
+        }
+        _dependencies[table] = (version, found);
+        return found;
     }
 
     // In a default, but not in other expressions, an identifier is a string.

@@ -29,12 +29,13 @@ public sealed record TableWrite(TargetTable Table, WriteMode Mode, IReadOnlyList
     public IReadOnlyList<WriteColumn> Columns { get; } = [.. Keys, .. Values];
 
     /// <summary>
-    /// Whether this write is still valid for a newer definition of the table: the name, bulk insert support, triggers and written columns are unchanged.
+    /// Whether this write is still valid for a newer definition of the table: the name, bulk insert support, dependencies and written columns are unchanged.
     /// </summary>
     internal bool IsValidFor(TargetTable current) =>
         current.Name == Table.Name
         && current.TakesBulk == Table.TakesBulk
         && current.ObservesAssignments == Table.ObservesAssignments
+        && current.Dependencies == Table.Dependencies
         && Columns.All(column => current.Columns.Contains(column.Target));
 
     /// <summary>The result of <see cref="ISinkDialect.OmissionOf"/> for a dialect whose statements can test a flag for each row and column.</summary>

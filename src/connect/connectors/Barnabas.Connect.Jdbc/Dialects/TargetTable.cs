@@ -17,6 +17,9 @@ public sealed record TargetTable(string Name, IReadOnlyList<TargetColumn> Column
     /// <summary>Whether a trigger, rule or view may distinguish a column that an upsert or update omits from one that it sets to its current value.</summary>
     internal bool ObservesAssignments { get; init; }
 
+    /// <summary>Decides which changes the sink may reorder.</summary>
+    internal RowDependencies Dependencies { get; init; } = RowDependencies.Unknown;
+
     /// <summary>The column names of each unique index, if an upsert matches any of them. Otherwise empty.</summary>
     internal IReadOnlyList<string[]> UniqueKeys { get; init; } = [];
 

@@ -273,11 +273,9 @@ public sealed class JdbcSinkTask : SinkTask
     {
         if (waiting.Exists(row => row.IsOvertaken))
             throw new OvertakenRowException();
-        foreach (var row in refused.OrderBy(row => row.Record.Offset))
-        {
-            await _context!.Errants!.ReportAsync(row.Record, row.Error);
-            _context.Acknowledge(row.Record);
-        }
+        var records = refused.OrderBy(row => row.Record.Offset).ToList();
+        await Task.WhenAll(records.Select(row => _context!.Errants!.ReportAsync(row.Record, row.Error)));
+        AcknowledgeAll(records.Select(row => row.Record));
     }
 
     // If the response to the last commit was lost, the database knows whether its records are stored.

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.InteropServices;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
@@ -67,7 +68,7 @@ internal sealed class RecordWriter(
 
         // An insert overwrites nothing. If an offset is stored, the database rejects the batch.
         var stored = _offsets is null || config.Mode == WriteMode.Insert ? null : await _offsets.ReadAsync(transaction, rows, cancellationToken);
-        await FlushAsync(transaction, rows, inBulk: true, cancellationToken);
+        await FlushAsync(transaction, rows, isFirstAttempt: true, cancellationToken);
         await VerifyTablesAsync(transaction, rows, cancellationToken);
         if (stored is not null)
             await _offsets!.RequireUnchangedAsync(transaction, stored, cancellationToken);
@@ -189,40 +190,51 @@ internal sealed class RecordWriter(
             ? new DataException($"{WriteFailures.Describe(error).TrimEnd('.')}. {advice}", error)
             : error;
 
-    // Bisects a rejected batch down to single rows, so that the valid rows need few statements.
+    // Bisects a rejected part down to a single row. The next part is as long as the valid run before that row, so dense rejections need no search.
     private async Task WriteValidRowsAsync(DbTransaction transaction, List<Row> rows, Action<RejectedRecord> refuse, CancellationToken cancellationToken)
     {
-        if (rows.Count == 0 || await TryFlushAsync(transaction, rows, cancellationToken) is not { } refusal)
-            return;
-        if (rows.Count > 1)
+        await ExecuteAsync(transaction, "savepoint sift", cancellationToken);
+        var (size, runStart, suspectEnd) = (rows.Count, 0, 0);
+        for (var start = 0; start < rows.Count; )
         {
-            await WriteValidRowsAsync(transaction, rows[..(rows.Count / 2)], refuse, cancellationToken);
-            await WriteValidRowsAsync(transaction, rows[(rows.Count / 2)..], refuse, cancellationToken);
-            return;
+            size = Math.Clamp(size, 1, rows.Count - start);
+            if (await TryFlushAsync(transaction, rows.GetRange(start, size), cancellationToken) is not { } refusal)
+            {
+                start += size;
+                size = start < suspectEnd ? (suspectEnd - start) / 2 : size * 2;
+            }
+            else if (size > 1)
+            {
+                (suspectEnd, size) = (start + size, size / 2);
+            }
+            else
+            {
+                Current = rows[start].Record;
+                evolution.CheckRejection(rows[start], refusal);
+                refuse(new RejectedRecord(rows[start].Record, refusal));
+                (size, suspectEnd) = (start - runStart, 0);
+                runStart = ++start;
+            }
         }
-
-        Current = rows[0].Record;
-        evolution.CheckRejection(rows[0], refusal);
-        refuse(new RejectedRecord(rows[0].Record, refusal));
+        await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
     }
 
-    // Returns the error, and writes nothing, if the database rejects a row.
+    // Returns the error, and writes nothing, if the database rejects a row. Either way, the savepoint is at the current state afterwards.
     private async Task<Exception?> TryFlushAsync(DbTransaction transaction, List<Row> rows, CancellationToken cancellationToken)
     {
-        await ExecuteAsync(transaction, "savepoint sift", cancellationToken);
-        Exception? refusal = null;
         try
         {
-            await FlushAsync(transaction, rows, inBulk: false, cancellationToken);
+            await FlushAsync(transaction, rows, isFirstAttempt: false, cancellationToken);
         }
         catch (Exception error) when (WriteFailures.IsRowRejection(error))
         {
-            refusal = error;
             await ExecuteAsync(transaction, "rollback to savepoint sift", cancellationToken);
+            return error;
         }
 
         await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
-        return refusal;
+        await ExecuteAsync(transaction, "savepoint sift", cancellationToken);
+        return null;
     }
 
     // Npgsql's savepoint methods block the calling thread, so savepoints are sent as commands.
@@ -234,36 +246,11 @@ internal sealed class RecordWriter(
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    private async Task FlushAsync(DbTransaction transaction, List<Row> rows, bool inBulk, CancellationToken cancellationToken)
+    private async Task FlushAsync(DbTransaction transaction, List<Row> rows, bool isFirstAttempt, CancellationToken cancellationToken)
     {
-        var buffers = new List<(RowBuffer Buffer, SinkRecord First)>();
-        var open = new Dictionary<TableId, (RowPlan Plan, RowBuffer Buffer)>();
-        var batch = config.Values.GetInt("batch.size");
-        (RowPlan Plan, RowBuffer Buffer) current = default;
-        foreach (var row in rows)
-        {
-            // A delete from a table that does not exist, or an update of no column.
-            if (row.Plan.Write is not { } write)
-                continue;
-            if (current.Plan != row.Plan)
-                current = open.GetValueOrDefault(row.Plan.Table);
-
-            // A delete can cascade to other tables, so it keeps its place among their rows.
-            var isDelete = write.Mode == WriteMode.Delete;
-            if (current.Plan != row.Plan || (batch > 0 && current.Buffer!.Count >= batch) || (isDelete && current.Buffer != buffers[^1].Buffer))
-            {
-                if (isDelete)
-                    open.Clear();
-                var target = inBulk ? write : write with { Table = write.Table with { TakesBulk = false } };
-                current = (row.Plan, new RowBuffer(dialect, target) { LaterTruncations = row.LaterTruncations ?? [] });
-                open[row.Plan.Table] = current;
-                buffers.Add((current.Buffer, row.Record));
-            }
-
-            current.Buffer!.Add(row.Values);
-        }
-
-        foreach (var (buffer, first) in buffers)
+        var schedule = new WriteSchedule(dialect, config.Values.GetInt("batch.size"), isFirstAttempt);
+        schedule.Add(CollectionsMarshal.AsSpan(rows));
+        foreach (var (buffer, first) in schedule.Buffers)
         {
             Current = first;
             try

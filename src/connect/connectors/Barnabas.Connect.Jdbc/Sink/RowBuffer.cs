@@ -9,7 +9,10 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// The rows of one write. A statement may change a row only once, so a row replaces the earlier ones of its key unless the dialect needs them all. If that
 /// violates a constraint, <see cref="RecordWriter"/> writes the rows again in smaller parts.
 /// </summary>
-internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write)
+/// <param name="dialect">The database.</param>
+/// <param name="write">The write.</param>
+/// <param name="isShared">Whether the rows come from a <see cref="SharedWrite"/> with several plans.</param>
+internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write, bool isShared = false)
 {
     private readonly bool _deduplicates = write.Mode != WriteMode.Insert && !(write.Mode == WriteMode.Upsert && dialect.NeedsEveryUpsert);
 
@@ -17,7 +20,7 @@ internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write)
     private readonly bool _merges =
         dialect is PostgreSqlSink
         && write.Mode == WriteMode.Upsert
-        && write.Values.All(column => dialect.OmissionOf(write, column.Target) == Omission.Supported);
+        && (isShared || write.Values.All(column => dialect.OmissionOf(write, column.Target) == Omission.Supported));
 
     private readonly List<object?[]?> _rows = [];
     private readonly Dictionary<RowKey, int> _byKey = [];
@@ -51,7 +54,9 @@ internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write)
             return;
         }
 
-        foreach (var (run, rows) in RowRuns.Split(dialect, write, (_deduplicates ? _rows.FindAll(row => row is not null) : _rows)!))
+        List<object?[]> all = (_deduplicates ? _rows.FindAll(row => row is not null) : _rows)!;
+        var mayLackValues = isShared || write.Values.Any(column => column.Schema.Name == AnyValue.Name);
+        foreach (var (run, rows) in mayLackValues ? RowRuns.Split(dialect, write, all) : [(write, all)])
             await dialect.WriteAsync(transaction, run, rows, cancellationToken);
     }
 

@@ -16,12 +16,6 @@ internal static class RowRuns
     /// <summary>A run's write omits the columns that all of its rows lack, and marks those that only some lack.</summary>
     public static IEnumerable<(TableWrite Write, IReadOnlyList<object?[]> Rows)> Split(ISinkDialect dialect, TableWrite write, List<object?[]> rows)
     {
-        if (!write.Values.Any(column => column.Schema.Name == AnyValue.Name))
-        {
-            yield return (write, rows);
-            yield break;
-        }
-
         Omission[] omissions = [.. write.Columns.Select(column => dialect.OmissionOf(write, column.Target))];
         var (run, extended) = (new Seen[omissions.Length], new Seen[omissions.Length]);
         for (var (start, end) = (0, 0); start < rows.Count; start = end)

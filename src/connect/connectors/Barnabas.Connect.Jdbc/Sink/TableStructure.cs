@@ -18,6 +18,9 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
 
     private readonly Dictionary<TableId, TargetTable> _known = [];
 
+    // The tables that were read again for a missing column. A rejected record clears the cache, so its batch is judged by a current definition.
+    private readonly HashSet<TableId> _rechecked = [];
+
     // Not cleared after an error.
     private readonly HashSet<(TableId Table, string Column)> _seenColumns = [];
     private readonly HashSet<string> _keyWarnings = [];
@@ -52,7 +55,8 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         if (Missing(table, shape).Count > 0)
         {
             // Another task may have added the columns in the meantime.
-            table = await FindAsync(connection, id, cancellationToken) ?? table;
+            if (_rechecked.Add(id) || config.Values.GetBoolean("auto.evolve"))
+                table = await FindAsync(connection, id, cancellationToken) ?? table;
             if (Missing(table, shape) is { Count: > 0 } missing)
                 table = await ExtendAsync(connection, id, table, missing, shape, cancellationToken);
         }
@@ -74,7 +78,11 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         _known.GetValueOrDefault(id) ?? await FindAsync(connection, id, cancellationToken);
 
     /// <summary>Clears the cache, for example after an error.</summary>
-    public void ClearCache() => _known.Clear();
+    public void ClearCache()
+    {
+        _known.Clear();
+        _rechecked.Clear();
+    }
 
     private static List<RowField> Missing(TargetTable table, RowShape shape) => [.. shape.InOrder.Where(field => table.Find(field.Name) is null)];
 
