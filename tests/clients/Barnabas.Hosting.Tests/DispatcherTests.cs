@@ -53,6 +53,41 @@ public sealed class DispatcherTests
     }
 
     [Fact]
+    public void Dead_letters_overlap_while_their_topic_works_and_hold_back_the_commit()
+    {
+        Create(new() { Attempts = 1 });
+        Add(First, "aaaaaa");
+        var probe = Reject();
+        Assert.Empty(StartAll());
+        _dispatcher.Complete(probe, _now);
+
+        var (second, third) = (Reject(), Reject());
+        _dispatcher.Complete(Start(), _now);
+        _dispatcher.Complete(third, _now);
+        _dispatcher.FailDeadLetter(second, "dead", Error, _now);
+        var fifth = Reject();
+        Assert.Empty(StartAll());
+        Assert.Equal(1, _dispatcher.FirstPendingOffset(First));
+
+        _now += TimeSpan.FromMinutes(5);
+        var again = Start();
+        _dispatcher.BeginDeadLetter(again);
+        _dispatcher.Complete(again, _now);
+        Assert.Empty(StartAll());
+        Assert.Equal(4, _dispatcher.FirstPendingOffset(First));
+        _dispatcher.Complete(fifth, _now);
+        Assert.Equal(5, Start().Offset);
+
+        Call Reject()
+        {
+            var call = Start();
+            Assert.Equal(FailureAction.Reject, Fail(call));
+            _dispatcher.BeginDeadLetter(call);
+            return call;
+        }
+    }
+
+    [Fact]
     public void Partitions_get_equal_shares_of_handler_time()
     {
         Create(new());

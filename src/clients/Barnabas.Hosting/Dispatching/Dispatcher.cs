@@ -187,22 +187,26 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         return failing.Count > 0;
     }
 
+    /// <summary>
+    /// Records that a rejected record was passed to the producer. It holds back the commit until its call ends. It holds back later records only while its
+    /// destination has not proved to work, because they are handled again if the write never succeeds.
+    /// </summary>
+    public void BeginDeadLetter(Call call)
+    {
+        ReleaseSlot(call);
+        if (call.Queue.StoresRejections && call.First.Failure!.DeadLetterAttempts == 0)
+            call.Queue.ReleaseLane(call);
+    }
+
     /// <summary>Ends a call whose record a retry or dead letter topic did not accept. Only the send is retried.</summary>
     public void FailDeadLetter(Call call, string topic, Exception error, TimeSpan now)
     {
         var failure = call.First.Failure!;
         var retryAt = now + Backoff(failure.DeadLetterAttempts + 1);
+        call.Queue.StoresRejections = false;
         call.First.Failure = failure with { DeadLetterError = (topic, error), DeadLetterAttempts = failure.DeadLetterAttempts + 1, RetryAt = retryAt };
         if (End(call, now))
             call.Queue.Retry(call, retryAt);
-    }
-
-    /// <summary>Lets another call start while this one does something other than running the handler.</summary>
-    public void ReleaseSlot(Call call)
-    {
-        if (call.HoldsSlot)
-            _slotsInUse--;
-        call.HoldsSlot = false;
     }
 
     public TimeSpan Backoff(int failures) => ExponentialBackoff.After(failures, options.RetryBackoff, options.RetryBackoffMax);
@@ -297,6 +301,13 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         var lastInProgress = _calls.Where(call => call.Queue == queue).Max(static call => (long?)call.Records[^1].Sequence) ?? -1;
         var trimmed = queue.Trim(BytesPerPartition / 2, lastInProgress);
         return queue.SizeBytes > BytesPerPartition ? queue.Evict(now) ?? trimmed : trimmed;
+    }
+
+    private void ReleaseSlot(Call call)
+    {
+        if (call.HoldsSlot)
+            _slotsInUse--;
+        call.HoldsSlot = false;
     }
 
     // Returns false if the call was abandoned.

@@ -53,6 +53,9 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     /// <summary>Whether the calls were cancelled, so that their failures do not count.</summary>
     public bool IsCancelled { get; private set; }
 
+    /// <summary>Whether the last rejected record was stored in its retry or dead letter topic.</summary>
+    public bool StoresRejections { get; set; }
+
     public bool IsDraining => _startLimitSequence != long.MaxValue;
 
     public bool IsDrained => Calls == 0 && !HasReadyRecord;
@@ -164,11 +167,8 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     public void Complete(Call call)
     {
         Calls--;
-        var last = call.Records[^1];
-        if (last.NextInLane is { } next)
-            MakeReady(next);
-        else if (last.Lane is { } lane)
-            _lastInLane.Remove(lane);
+        StoresRejections |= call.First.Failure is { IsFinal: true };
+        ReleaseLane(call);
         foreach (var record in call.Records)
         {
             SizeBytes -= record.SizeBytes;
@@ -177,6 +177,17 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
         while (FirstIncomplete is { IsComplete: true })
             _window.Dequeue();
+    }
+
+    /// <summary>Lets the record after a call's records start, even if they are incomplete.</summary>
+    public void ReleaseLane(Call call)
+    {
+        var last = call.Records[^1];
+        if (last.NextInLane is { } next)
+            MakeReady(next);
+        else if (last.Lane is { } lane)
+            _lastInLane.Remove(lane);
+        last.LeaveLane();
     }
 
     public void Retry(Call call, TimeSpan due)

@@ -41,6 +41,8 @@ internal sealed class PendingRecord(ConsumeResult<byte[]?, byte[]?> record, Uuid
 
     public bool IsComplete { get; private set; }
 
+    public void LeaveLane() => (Lane, NextInLane) = (null, null);
+
     public void Complete() => (IsComplete, Record, Lane, NextInLane, Failure) = (true, default, null, null, null);
 
     private static long SizeOf(in ConsumeResult<byte[]?, byte[]?> record)

@@ -306,14 +306,15 @@ internal sealed class CallRunner : IDisposable
             return true;
         }
 
+        // The write begins before the next record starts, so that the rejected records stay in order.
+        var write = _failures.ForwardAsync(call.First.Record, failure.Error, AttemptsBefore(call), !failure.IsNonRetriable, cancellationToken);
         lock (_gate)
         {
-            _dispatcher.ReleaseSlot(call);
+            _dispatcher.BeginDeadLetter(call);
             StartCalls(Now);
         }
 
-        var rejection = await _failures.ForwardAsync(call.First.Record, failure.Error, AttemptsBefore(call), !failure.IsNonRetriable, cancellationToken);
-        if (rejection is not var (topic, error))
+        if (await write is not var (topic, error))
             return true;
         lock (_gate)
             _dispatcher.FailDeadLetter(call, topic, error, Now);
