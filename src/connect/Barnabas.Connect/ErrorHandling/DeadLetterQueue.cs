@@ -47,7 +47,7 @@ internal sealed class DeadLetterQueue(
     /// <summary>Masks the connector's secrets in the context headers.</summary>
     internal SecretMask Mask { get; init; } = new([]);
 
-    /// <summary>Set if the producer is transactional, because a failed send would abort its transaction. Writes must then be sequential.</summary>
+    /// <summary>Set if the producer is transactional, because a failed send would abort its transaction. Calls must then be sequential.</summary>
     internal TopicLimits? Limits { get; init; }
 
     /// <summary>Creates the topic instead of the admin client, or null.</summary>
@@ -82,7 +82,9 @@ internal sealed class DeadLetterQueue(
         throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {reason}", outcome.Error);
     }
 
-    /// <summary>Returns true when the record is stored, or false if it was logged as too large for the topic.</summary>
+    /// <summary>
+    /// Returns true when the record is stored or has joined the producer's transaction, or false if it was logged as too large for the topic.
+    /// </summary>
     /// <exception cref="ConnectException">It could not be written.</exception>
     internal async Task<bool> WriteAsync(DeadLetter record, RecordFailure failure, CancellationToken cancellationToken)
     {
@@ -124,19 +126,24 @@ internal sealed class DeadLetterQueue(
         }
     }
 
+    /// <summary>Sends the pending records now, because the task waits for them. Their writes report any failure.</summary>
+    internal void EndLinger() => _ = producer.FlushAsync(CancellationToken.None);
+
     /// <summary>Closes the producer.</summary>
     public ValueTask CloseAsync() => producer.DisposeAsync();
 
     /// <summary>Closes the producer without sending the pending records.</summary>
     internal Task AbortAsync() => producer.CloseAsync(TimeSpan.Zero);
 
-    // The producer's token only ends a wait for metadata or buffer space, not the wait for the acknowledgement.
     private async Task SendAsync(DeadLetter record, List<RecordHeader> headers, CancellationToken cancellationToken)
     {
         var letter = new ProducerRecord<byte[]?, byte[]?>(topic.Name, record.Key, record.Value) { Timestamp = record.Timestamp, Headers = headers };
-        if (Limits is not null && await Limits.FindRejectionAsync(letter, cancellationToken) is { } rejection)
+        if (Limits is null)
+            await producer.ProduceAsync(letter, cancellationToken).Joined();
+        else if (await Limits.FindRejectionAsync(letter, cancellationToken) is { } rejection)
             throw rejection;
-        await producer.ProduceAsync(letter, cancellationToken).Joined().WaitAsync(cancellationToken);
+        else
+            await producer.EnqueueAsync(letter, cancellationToken);
     }
 
     private List<RecordHeader> WithContext(DeadLetter record, RecordFailure failure, bool isShort)

@@ -19,11 +19,6 @@ namespace Barnabas.Connect.ErrorHandling;
 internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, SinkTaskSetup setup, SkippedRecords skipped, SinkLedger ledger)
     : IErrantRecordReporter
 {
-    private const long MaxPendingBytes = 16 * 1024 * 1024;
-
-    // The exception, the context headers and the state of the write.
-    private const int ReportOverheadBytes = 2048;
-
     private readonly Lock _gate = new();
 
     // A failed report stays in the list, so that no later commit can pass its record.
@@ -42,7 +37,7 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
         var stored = StoreAsync(record, error);
         if (stored.IsCompletedSuccessfully)
             return stored;
-        var bytes = ReportOverheadBytes + (record.Original?.Key?.LongLength ?? 0) + (record.Original?.Value?.LongLength ?? 0);
+        var bytes = PendingLetters.SizeOf(record.Original?.Key, record.Original?.Value);
         lock (_gate)
             _reports.Add((new TopicPartition(record.OriginalTopic, record.OriginalPartition), bytes, stored));
         return stored;
@@ -72,7 +67,7 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     /// <summary>Whether the task must call <see cref="SettleAsync"/> before it polls again: a report has failed, or too many are pending.</summary>
     public bool MustWait(long bufferBytes)
     {
-        var maxBytes = Math.Min(MaxPendingBytes, bufferBytes);
+        var maxBytes = Math.Min(PendingLetters.MaxBytes, bufferBytes);
         lock (_gate)
         {
             _reports.RemoveAll(report => report.Stored.IsCompletedSuccessfully);
@@ -87,6 +82,8 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
         List<Task> pending;
         lock (_gate)
             pending = [.. _reports.Select(report => report.Stored).OrderByDescending(stored => stored.IsCompleted)];
+        if (pending is [.., { IsCompleted: false }])
+            setup.DeadLetters?.EndLinger();
         foreach (var stored in pending)
             await stored.Joined().WaitAsync(cancellationToken);
     }

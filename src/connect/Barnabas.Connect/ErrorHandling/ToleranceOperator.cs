@@ -29,7 +29,19 @@ internal sealed class ToleranceOperator(ErrorOptions options, TimeProvider time,
         Failure = null;
         var began = options.RetryTimeout > TimeSpan.Zero ? time.GetTimestamp() : 0;
         var pending = conversion.ResumeAsync(cancellationToken);
-        return pending.IsCompletedSuccessfully ? pending : CompleteAsync(conversion, pending.AsTask(), began, cancellationToken);
+        if (pending.IsCompletedSuccessfully)
+            return pending;
+
+        // Throwing the exception again would cost more than the rest of a skipped record.
+        var task = pending.AsTask();
+        if (
+            task.Exception?.InnerException is not DataException error
+            || FailureKinds.IsOutage(error)
+            || cancellationToken.IsCancellationRequested
+            || !IsTolerated(conversion, error, attempt: 1)
+        )
+            return CompleteAsync(conversion, task, began, cancellationToken);
+        return default;
     }
 
     private async ValueTask<T?> CompleteAsync<T>(IRecordConversion<T> conversion, Task<T?> pending, long began, CancellationToken cancellationToken)
@@ -69,8 +81,7 @@ internal sealed class ToleranceOperator(ErrorOptions options, TimeProvider time,
                 }
                 catch (Exception error) when (error is not OutOfMemoryException)
                 {
-                    Failure = new RecordFailure(step.Stage, step.PluginName, error, attempt);
-                    if (options.IsTolerant || conversion.IsToleratedDefect(error))
+                    if (IsTolerated(conversion, error, attempt))
                         return default;
                     throw new ConnectException(
                         $"Tolerance exceeded in error handler: {StepName()} failed for {conversion.DescribeRecord()}{FieldOf(error)}: {error.Message}"
@@ -96,6 +107,12 @@ internal sealed class ToleranceOperator(ErrorOptions options, TimeProvider time,
     }
 
     private static string FieldOf(Exception error) => error is DataException { Field: { } field } ? $", field {field}" : "";
+
+    private bool IsTolerated<T>(IRecordConversion<T> conversion, Exception error, int attempt)
+    {
+        Failure = new RecordFailure(conversion.Step.Stage, conversion.Step.PluginName, error, attempt);
+        return options.IsTolerant || conversion.IsToleratedDefect(error);
+    }
 
     private bool MayRetry(long began) =>
         options.RetryTimeout < TimeSpan.Zero || (options.RetryTimeout > TimeSpan.Zero && time.GetElapsedTime(began) < options.RetryTimeout);

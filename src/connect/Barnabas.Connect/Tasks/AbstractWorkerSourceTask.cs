@@ -20,6 +20,8 @@ namespace Barnabas.Connect.Tasks;
 /// <summary>The poll loop of a source task. Subclasses decide how records and offsets are written. Only the loop calls the plugin.</summary>
 internal abstract class AbstractWorkerSourceTask : WorkerTask
 {
+    private protected const string DeadLetterWait = "Kafka to store a record in the dead letter topic {0}";
+
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
@@ -252,7 +254,7 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
     /// <summary>Commits or discards the outstanding work before the producer is closed.</summary>
     private protected abstract Task FinishAsync(Exception? error);
 
-    /// <summary>Completes when Kafka has acknowledged a dead letter, and counts its record.</summary>
+    /// <summary>Starts to write a dead letter, whose record is counted once it is stored. No offset may pass it before that.</summary>
     private protected abstract Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure);
 
     /// <summary>The number of records in a poll, including those of forwarded batches.</summary>
@@ -341,7 +343,7 @@ internal abstract class AbstractWorkerSourceTask : WorkerTask
 
     private async Task WatchDeadLetterAsync(DeadLetter letter, RecordFailure failure)
     {
-        using (Watch("Kafka to store a record in the dead letter topic {0}", Setup.DeadLetters!.Topic))
+        using (Watch(DeadLetterWait, Setup.DeadLetters!.Topic))
             await WriteDeadLetterAsync(letter, failure);
     }
 

@@ -23,6 +23,9 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
 
     public string? Advice => _pipeline.AdviceFor(Step.Stage);
 
+    /// <summary>The dead letters of the records that <see cref="ConvertAsync"/> has skipped.</summary>
+    public PendingLetters Letters { get; } = new(setup.DeadLetters);
+
     public required bool AddsFingerprints { get; init; }
 
     public Action<string?> WaitsFor { get; set; } = _ => { };
@@ -35,7 +38,7 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
         var record = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
         _progress = default;
         if (setup.Tolerance.Failure is { } failure)
-            await failures.SkipAsync(ConsumedRecord.Of(result), failure, cancellationToken);
+            await Letters.AddAsync(failures.SkipAsync(ConsumedRecord.Of(result), failure, cancellationToken), PendingLetters.SizeOf(result.Key, result.Value));
         else if (record is null)
             ledger.Filter(result.TopicPartition, result.Offset);
         return record;

@@ -38,7 +38,7 @@ internal sealed class SourceRecordConversion(
 
     public IDeliveryJournal? Journal { get; set; }
 
-    /// <summary>Writes a dead letter for the loop, and counts it. Set if the task has a dead letter queue.</summary>
+    /// <summary>Starts to write a dead letter for the loop. Set if the task has a dead letter queue.</summary>
     public Func<DeadLetter, RecordFailure, Task>? WriteDeadLetter { get; init; }
 
     /// <summary>Returns the record for Kafka, or null if it has only an offset, or if a transform or a tolerated error dropped it.</summary>

@@ -337,6 +337,7 @@ internal sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
                 records.Add(record);
         }
 
+        await _conversion.Letters.SettleAsync();
         _batch.Add(records);
         if (records.Count > 0)
             _retry.OnRecords();
@@ -392,7 +393,12 @@ internal sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         finally
         {
             if (_context.EndPut(offered) is var remaining && remaining.Count < offered.Count)
+            {
+                // Acknowledged records can be committed without a pre-commit.
+                if (!_mayBuffer)
+                    await AwaitReportsAsync(_abandoned.Token);
                 _partitions.AcceptAllBut(remaining, isDurable: !_mayBuffer);
+            }
         }
 
         _problems.PutEnded(retriableError);

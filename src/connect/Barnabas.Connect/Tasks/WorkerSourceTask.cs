@@ -25,6 +25,7 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
     private readonly List<ProducerRecord<byte[]?, byte[]?>?> _converted = [];
     private readonly Dictionary<(string Topic, int? Partition), KafkaException> _unsendable = [];
     private readonly Signal _progress;
+    private readonly PendingLetters _letters;
     private readonly CancellationTokenSource _committing = new();
     private SourceOffsetCommitter? _committer;
     private JournalWriter? _journalWriter;
@@ -40,6 +41,7 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
         : base(id, task, setup, listener, time, logger)
     {
         _progress = new Signal(time);
+        _letters = new PendingLetters(setup.DeadLetters);
         _batches = new SubmittedBatches(Math.Max(MinUnacknowledgedBytes, setup.Producer.Options.BufferMemoryBytes), _progress.Set);
         Records.BufferWaitsFor("Kafka to acknowledge them");
     }
@@ -189,13 +191,8 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
         _committer!.RequestCommit();
     }
 
-    private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure)
-    {
-        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
-            Records.Settle(RecordOutcome.DeadLettered);
-        else
-            Records.Discard();
-    }
+    private protected override Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure) =>
+        _letters.AddAsync(StoreDeadLetterAsync(letter, failure), PendingLetters.SizeOf(letter.Key, letter.Value));
 
     private protected override ValueTask WhilePausedAsync() => NotifySourceAsync(Sending);
 
@@ -253,6 +250,18 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
             }
             _converted.Add(converted);
         }
+
+        if (!_letters.IsEmpty)
+            using (Watch(DeadLetterWait, Setup.DeadLetters!.Topic))
+                await _letters.SettleAsync();
+    }
+
+    private async Task StoreDeadLetterAsync(DeadLetter letter, RecordFailure failure)
+    {
+        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
+            Records.Settle(RecordOutcome.DeadLettered);
+        else
+            Records.Discard();
     }
 
     // If Kafka accepts the record now, it is sent again in its place, which restores the order.
@@ -374,7 +383,7 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
         {
             Conversion.ReportSkipped(sent.Origin, failure);
             if (sent.Converted is { } converted)
-                await WriteDeadLetterAsync(DeadLetter.Of(sent.Origin, converted.Value), failure);
+                await StoreDeadLetterAsync(DeadLetter.Of(sent.Origin, converted.Value), failure);
             else
                 Records.Discard();
             Drop(sent);

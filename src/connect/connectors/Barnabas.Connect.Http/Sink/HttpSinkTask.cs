@@ -103,7 +103,7 @@ public sealed class HttpSinkTask : SinkTask
                 continue;
             var item = Prepare(index, out var error);
             if (error is not null)
-                await ReportAsync(_records[index], error);
+                Report(_records[index], error);
             else if (item is null)
                 _context!.Skip(_records[index], "The record is a tombstone, and behavior.on.null.values is ignore.");
             if (item is null)
@@ -220,7 +220,7 @@ public sealed class HttpSinkTask : SinkTask
         }
         else if (cause == FailureCause.Record)
         {
-            await ReportAsync(items[0].Record, error);
+            Report(items[0].Record, error);
         }
         else
         {
@@ -253,7 +253,7 @@ public sealed class HttpSinkTask : SinkTask
         // For the last record of a batch, the success just before it suffices.
         if (probes.Count == 0 && _followsSuccess)
         {
-            await ReportAsync(suspect.Record, error);
+            Report(suspect.Record, error);
             return;
         }
 
@@ -279,7 +279,7 @@ public sealed class HttpSinkTask : SinkTask
         }
         else if (_config!.CauseOf(failure.Status) != FailureCause.Endpoint)
         {
-            await ReportAsync(first[0].Record, finalError ?? new ConnectException(ReasonFor(first, failure), failure));
+            Report(first[0].Record, finalError ?? new ConnectException(ReasonFor(first, failure), failure));
             if (part.Items.Count > 1)
                 _parts.Push(part with { Items = part.Items[1..] });
             else
@@ -315,12 +315,14 @@ public sealed class HttpSinkTask : SinkTask
         (_attempt, _waits, _followsSuccess) = (0, 0, true);
     }
 
-    private async Task ReportAsync(SinkRecord record, ConnectException error)
+    private void Report(SinkRecord record, ConnectException error)
     {
         if (_context!.Errants is null)
             throw error;
         HttpLogMessages.RecordReported(_context.Logger, record.Topic, error.Message);
-        await _context.Errants.ReportAsync(record, error);
+
+        // The worker commits no offset until the report is stored.
+        _ = _context.Errants.ReportAsync(record, error);
         _context.Acknowledge(record);
         _followsSuccess = false;
     }

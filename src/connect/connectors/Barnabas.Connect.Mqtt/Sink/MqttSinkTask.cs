@@ -159,7 +159,7 @@ public sealed class MqttSinkTask : SinkTask
                     // If this fails the task, a restart must not publish the earlier records again.
                     while (_context!.Errants is null && inFlight.Count > 0)
                         await SettleAsync(inFlight, settled);
-                    await RefuseAsync(record, error.Message, error);
+                    Refuse(record, error.Message, error);
                     continue;
                 }
 
@@ -226,7 +226,7 @@ public sealed class MqttSinkTask : SinkTask
         if (rejection is null)
             _lastAcknowledged = record;
         else
-            await RefuseAsync(record, rejection, null);
+            Refuse(record, rejection, null);
         _context!.Acknowledge(record);
         _startedPartitions.Add((record.OriginalTopic, record.OriginalPartition));
         if (_connection is null)
@@ -252,13 +252,15 @@ public sealed class MqttSinkTask : SinkTask
 
     private static string CannotPublish(SinkRecord record) => $"The record at {record.FormatLocation()} cannot be published over MQTT";
 
-    private async Task RefuseAsync(SinkRecord record, string reason, Exception? cause)
+    private void Refuse(SinkRecord record, string reason, Exception? cause)
     {
         var message = $"{CannotPublish(record)}: {reason}";
         var error = cause is null ? new ConnectException(message) : new ConnectException(message, cause);
         if (_context!.Errants is null)
             throw error;
-        await _context.Errants.ReportAsync(record, error);
+
+        // The worker commits no offset until the report is stored.
+        _ = _context.Errants.ReportAsync(record, error);
         _context.Acknowledge(record);
     }
 }
