@@ -86,6 +86,10 @@ internal static class RowCatalog
         yield return new S3CommitRow();
         yield return new WideRecordsRow();
         yield return new OptionalFieldsRow();
+        yield return new DeadLetterRow();
+        yield return new MixedChangesRow("connect/jdbc-two-schemas", hasDeletes: false, isMySql: false, 200_000);
+        yield return new MixedChangesRow("connect/jdbc-deletes", hasDeletes: true, isMySql: false, 200_000);
+        yield return new MixedChangesRow("connect/mysql-deletes", hasDeletes: true, isMySql: true, 20_000, 200_000);
         yield return new DatabaseSinkRow("connect/mongodb-sink", scratch => new MongoSinkDatabase(scratch));
         yield return new DatabaseSinkRow("connect/mysql-sink", scratch => new MySqlSinkDatabase(scratch));
         yield return new DatabaseSinkRow("connect/opensearch-sink", scratch => new OpenSearchSinkDatabase(scratch));

@@ -18,6 +18,10 @@ internal sealed class MySqlSinkDatabase(ScratchDirectory scratch) : ISinkDatabas
     private readonly MySqlConnection _observer = new();
     private readonly StringBuilder _insert = new();
 
+    public string ConnectionString => $"Server=127.0.0.1;Port={_port};User ID=root;Database=test;Pooling=false;Command Timeout=300";
+
+    public string JdbcUrl => $"jdbc:mysql://127.0.0.1:{_port}/test";
+
     public async Task<string[]> PrepareServerAsync(CancellationToken cancellationToken)
     {
         var server = DataTools.Mariadbd;
@@ -28,7 +32,7 @@ internal sealed class MySqlSinkDatabase(ScratchDirectory scratch) : ISinkDatabas
 
     public async Task<bool> TryConnectAsync(CancellationToken cancellationToken)
     {
-        _writer.ConnectionString = _observer.ConnectionString = $"Server=127.0.0.1;Port={_port};User ID=root;Database=test;Pooling=false;Command Timeout=300";
+        _writer.ConnectionString = _observer.ConnectionString = ConnectionString;
         try
         {
             await _observer.OpenAsync(cancellationToken);
@@ -52,7 +56,7 @@ internal sealed class MySqlSinkDatabase(ScratchDirectory scratch) : ISinkDatabas
     public (string Key, string Value)[] ConnectorConfigs(string table) =>
         [
             ("connector.class", "io.confluent.connect.jdbc.JdbcSinkConnector"),
-            ("connection.url", $"jdbc:mysql://127.0.0.1:{_port}/test"),
+            ("connection.url", JdbcUrl),
             ("connection.user", "root"),
             ("table.name.format", table),
         ];

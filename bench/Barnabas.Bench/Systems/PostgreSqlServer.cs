@@ -24,6 +24,8 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
 
     public int Port { get; }
 
+    public double CpuSeconds => ProcessTree.CpuSeconds(_process.Id);
+
     /// <summary>The value for the connectors' connection.url.</summary>
     public string JdbcUrl => string.Create(CultureInfo.InvariantCulture, $"jdbc:postgresql://localhost:{Port}/postgres");
 
