@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 
 namespace Barnabas.Client.Producer;
@@ -94,7 +95,8 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
                 reservedBytes = neededBytes;
             if (reservedBytes >= neededBytes)
             {
-                var batch = new ProducerBatch(this, BatchOptions, accumulator.BatchBytes, reservedBytes, _nextOrder, nowMs);
+                var targetBytes = ReserveTarget(ref reservedBytes);
+                var batch = new ProducerBatch(this, BatchOptions, targetBytes, reservedBytes, _nextOrder, nowMs);
                 batch.TryAppend(record, ratio, accumulator.Memory);
                 reservedBytes = 0;
                 _open = batch;
@@ -197,6 +199,14 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
             _isActive = false;
             return true;
         }
+    }
+
+    // Each request takes one batch of a partition, so larger batches drain a backlog in fewer round trips and flushes. They never wait for memory.
+    private int ReserveTarget(ref int reservedBytes)
+    {
+        var larger = accumulator.BacklogBatchBytes;
+        var grows = _waiting.Count > 1 && larger > reservedBytes && BatchOptions.Codec.Type == CompressionType.None && !Topic.HasSplitBatch;
+        return grows && accumulator.Memory.TryReserve(larger - reservedBytes) ? reservedBytes = larger : accumulator.BatchBytes;
     }
 
     private void ThrowIfClosed()

@@ -140,7 +140,7 @@ public sealed record ProducerOptions : ClientOptions
     /// <summary>The task's share of the memory budget, which lowers <see cref="BufferMemoryBytes"/>.</summary>
     internal Memory.MemoryShare? Share { get; init; }
 
-    /// <summary>Whether a small <see cref="Share"/> also lowers <see cref="BatchSizeBytes"/>.</summary>
+    /// <summary>Whether a small <see cref="Share"/> also lowers <see cref="BatchSizeBytes"/>, and a backlog raises it.</summary>
     internal bool ScalesBatchSize { get; init; }
 
     /// <summary>Whether queued records fail when their partition is deleted. By default they wait for the delivery timeout, as in Java.</summary>

@@ -11,6 +11,7 @@ internal sealed class RecordAccumulator(ProducerOptions options, TimeProvider ti
 {
     // Each partition's open batch takes its full size, so a small share needs small batches.
     private const int BatchesPerShare = 256;
+    private const int BacklogGrowth = 4;
     private const int MinScaledBatchBytes = 4 * 1024;
 
     private readonly ConcurrentDictionary<string, TopicQueues> _topics = new(StringComparer.Ordinal);
@@ -31,6 +32,9 @@ internal sealed class RecordAccumulator(ProducerOptions options, TimeProvider ti
         get =>
             options is { Share: { } share, ScalesBatchSize: true } ? (int)Math.Min(field, Math.Max(MinScaledBatchBytes, share.Bytes / BatchesPerShare)) : field;
     } = (int)Math.Max(1, Math.Min(options.BatchSizeBytes, options.BufferMemoryBytes));
+
+    /// <summary>The size to which the batches of a partition with a backlog may grow; 0 if they keep their size.</summary>
+    public int BacklogBatchBytes => options.ScalesBatchSize ? (int)Math.Min((long)BacklogGrowth * BatchBytes, options.MaxRequestSizeBytes) : 0;
 
     public RecordBatchOptions BatchOptions { get; } =
         new()

@@ -142,7 +142,9 @@ internal sealed partial class Sender
             queue.NeedsNewEpoch |= batch.HasSequence;
             return;
         }
-        if (error.ErrorCode == ErrorCode.MessageTooLarge && batch.RecordCount > 1)
+        // A batch that has grown with a backlog must not fail on a topic whose segments hold the usual size.
+        var exceedsSegment = error.ErrorCode == ErrorCode.RecordListTooLarge && _options.ScalesBatchSize && batch.SizeInBytes > _accumulator.BatchBytes;
+        if ((error.ErrorCode == ErrorCode.MessageTooLarge || exceedsSegment) && batch.RecordCount > 1)
         {
             var recordCount = batch.RecordCount;
             var partCount = Split(batch);
@@ -244,6 +246,7 @@ internal sealed partial class Sender
     {
         var queue = batch.Queue;
         queue.Topic.CompressionRatio.Reset(batch.CompressionRatio);
+        queue.Topic.HasSplitBatch = true;
         // The topic's limit may have been lowered.
         if (batch.SizeInBytes <= queue.Topic.AcceptedBatchBytes)
             queue.Topic.AcceptedBatchBytes = 0;

@@ -26,6 +26,9 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
     /// <summary>The size of the largest batch that a broker has accepted for this topic. Sender loop only.</summary>
     public int AcceptedBatchBytes { get; set; }
 
+    /// <summary>Whether a broker has rejected a batch as too large.</summary>
+    public bool HasSplitBatch { get; set; }
+
     public StickyPartition Sticky { get; } = sticky;
 
     public int Length(int partition)

@@ -190,6 +190,26 @@ public sealed class ProducerTests
         Assert.Equal(Enumerable.Range(0, 400).Select(i => (string?)$"{i}-{new string('x', 100)}"), broker.Values(1));
     }
 
+    [Theory]
+    [InlineData(false, ErrorCode.None, 2000)]
+    [InlineData(true, ErrorCode.None, 8000)]
+    [InlineData(true, ErrorCode.MessageTooLarge, 8000)]
+    [InlineData(true, ErrorCode.RecordListTooLarge, 8000)]
+    public async Task A_backlog_enlarges_scaled_batches_which_are_split_if_the_topic_rejects_them(bool scales, ErrorCode rejection, int maxBytes)
+    {
+        await using var broker = await ModelBroker.StartAsync();
+        broker.InitProducerIdError = () => ErrorCode.CoordinatorLoadInProgress;
+        broker.FaultOf = (_, batch) => batch.SizeInBytes > 2000 ? new Fault(rejection) : Fault.None;
+        await using var producer = Create(broker, Options(broker) with { BatchSizeBytes = 2000, ScalesBatchSize = scales });
+        List<string?> values = [.. Enumerable.Range(0, 400).Select(i => $"{i}".PadRight(100))];
+        foreach (var value in values)
+            await producer.EnqueueAsync(new("topic", null, value) { Partition = 1 }, Token);
+        broker.InitProducerIdError = () => ErrorCode.None;
+        await producer.FlushAsync(Token);
+        Assert.Equal(values, broker.Values(1));
+        Assert.InRange(broker.Arrivals(1).Max(arrival => arrival.SizeInBytes), maxBytes - 200, maxBytes);
+    }
+
     [Fact]
     public async Task A_single_record_too_large_for_the_node_fails()
     {
