@@ -10,6 +10,7 @@ namespace Barnabas.Connect.Converters;
 internal sealed class SchemalessJson(bool roundsNumbers)
 {
     private const int MaxCachedNameLength = 128;
+    private const int MaxInitialCapacity = 1024;
 
     private const int ExactDoubleDigits = 15;
     private const int MaxDoubleDigits = 17;
@@ -19,6 +20,9 @@ internal sealed class SchemalessJson(bool roundsNumbers)
     // Consecutive records usually have the same names in the same order, so they can share the strings.
     private readonly string?[] _namesByPosition = new string?[1024];
     private int _values;
+
+    // They also have a similar number of fields, so the outermost map need not grow.
+    private int _lastFieldCount;
 
     /// <exception cref="JsonException">The text is not exactly one JSON value.</exception>
     /// <exception cref="InvalidOperationException">A string is not valid Unicode.</exception>
@@ -53,7 +57,8 @@ internal sealed class SchemalessJson(bool roundsNumbers)
                     list.Add(ReadValue(ref reader, ref position));
                 return list;
             case JsonTokenType.StartObject:
-                var map = new Dictionary<object, object?>();
+                var isRoot = reader.CurrentDepth == 0;
+                var map = new Dictionary<object, object?>(isRoot ? _lastFieldCount : 0);
                 while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
                 {
                     var name = ReadName(ref reader, position++);
@@ -61,6 +66,8 @@ internal sealed class SchemalessJson(bool roundsNumbers)
                     JsonMembers.Add(map, name, ReadValue(ref reader, ref position));
                 }
 
+                if (isRoot)
+                    _lastFieldCount = Math.Min(map.Count, MaxInitialCapacity);
                 return map;
             default:
                 return null;

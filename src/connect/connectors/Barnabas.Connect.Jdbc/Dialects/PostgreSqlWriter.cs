@@ -5,7 +5,7 @@ using NpgsqlTypes;
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>
-/// Writes a batch of rows with one statement. Inserts of simple types use COPY. Other writes send one text array per column, which PostgreSQL casts to the
+/// Writes a batch of rows with one statement. Inserts of simple types use COPY. Other writes send one array per column, which PostgreSQL casts to the
 /// column's type, so it accepts any value that it can parse and rejects the rest. If rows lack some columns, one more array has a flag for each row and
 /// column.
 /// </summary>
@@ -84,14 +84,7 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
     {
         await using var command = new NpgsqlCommand(statement, transaction.Connection, transaction);
         for (var i = 0; i < write.Columns.Count; i++)
-        {
-            var (target, schema) = write.Columns[i];
-            var texts = new string?[rows.Count];
-            for (var row = 0; row < texts.Length; row++)
-                texts[row] = rows[row][i] is { } value and not Absent ? PostgreSqlValues.Text(value, schema, target, zone) : null;
-            command.Parameters.Add(new NpgsqlParameter { Value = texts, NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Text });
-        }
-
+            command.Parameters.Add(PostgreSqlColumnArrays.Of(rows, i, write.Columns[i], zone));
         if (_flagged.Count > 0)
             command.Parameters.Add(new NpgsqlParameter { Value = rows.Select(FlagsOf).ToArray(), NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Text });
         await command.ExecuteNonQueryAsync(cancellationToken);
