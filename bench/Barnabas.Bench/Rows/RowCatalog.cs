@@ -63,6 +63,8 @@ internal static class RowCatalog
                 yield return new DotNetClientRow(isConfluent, produces: false, size);
             }
         }
+        foreach (var row in SerializerRow.All)
+            yield return row;
         yield return new HandlerRow();
         yield return new HandlerMemoryRow();
         foreach (var isExactlyOnce in (bool[])[false, true])
@@ -100,6 +102,8 @@ internal static class RowCatalog
         yield return new ConsoleSearchRow();
         yield return new SqlWindowRow();
         yield return new SqlQueryRow();
+        foreach (var row in SqlShapeRow.All)
+            yield return row;
         yield return new ApplyRow();
         foreach (var codec in (string[])["none", "lz4"])
             yield return new MirrorRow(codec);
@@ -121,6 +125,7 @@ internal static class RowCatalog
         yield return new RollingRestartRow();
         yield return new ClusterPartitionsRow();
         yield return new CatchUpRow();
+        yield return new NewReplicaRow();
     }
 
     private static IEnumerable<IRow> Durable()
