@@ -229,7 +229,7 @@ internal sealed class StartVerb : Verb
                 others.Add(proxy, () => proxy!.Certificates);
                 proxyPart = $"  ingest   {status}\n";
             }
-            if (consoleUrl is not null && NodeConsoleAccess.Of(config) is { } access)
+            if (consoleUrl is not null && NodeConsoleAccess.Of(config, directory is { StoresAclsOnly: true }) is { } access)
             {
                 var (console, problem) = await StartConsoleAsync(
                     context,

@@ -16,7 +16,6 @@ internal sealed class StartupApply
     private readonly string _directory;
     private readonly Definitions _wanted;
     private readonly ApplyRun _run;
-    private bool _storesAclsOnly;
 
     /// <exception cref="VerbException">The files have errors, which were printed.</exception>
     public StartupApply(VerbContext context, string directory)
@@ -26,6 +25,9 @@ internal sealed class StartupApply
         if (_run.RejectFiles())
             throw new VerbException("The node was not started.");
     }
+
+    /// <summary>Whether the node has an authorizer only because <see cref="AddAuthorizer"/> added one, which restricts nobody.</summary>
+    public bool StoresAclsOnly { get; private set; }
 
     public bool NeedsConnect => _wanted.Connectors.Count > 0;
 
@@ -63,14 +65,11 @@ internal sealed class StartupApply
     /// <summary>Lets a node without security settings store the directory's ACLs. Its clients are anonymous, so they stay unrestricted.</summary>
     public void AddAuthorizer(Dictionary<string, string> properties)
     {
-        _storesAclsOnly =
-            _wanted.Acls.Count > 0
-            && !properties.Keys.Any(key => key is "authorizer.class.name" or "super.users" || key.Contains("listener", StringComparison.Ordinal));
-        if (!_storesAclsOnly)
+        StoresAclsOnly = _wanted.Acls.Count > 0 && !properties.Keys.Any(AffectsSecurity);
+        if (!StoresAclsOnly)
             return;
         properties["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
         properties["super.users"] = "User:ANONYMOUS";
-        properties.TryAdd("barnabas.console.use.node.credentials", "true");
     }
 
     /// <summary>Applies the directory, and returns the lines for the banner. The node keeps running after a failure, because the remedy needs it.</summary>
@@ -97,8 +96,13 @@ internal sealed class StartupApply
         await using var cluster = new ClusterClients(addresses, clients, stop);
         var code = await _run.RunAsync(cluster);
         return (code == 0 ? $"  applied  {_directory}\n" : $"  apply    FAILED: see above, and then run barnabas apply {_directory}\n")
-            + (_storesAclsOnly ? "  acls     stored, but not enforced, because clients do not log in to this node\n" : "");
+            + (StoresAclsOnly ? "  acls     stored, but not enforced, because clients do not log in to this node\n" : "");
     }
+
+    // Keys such as barnabas.metrics.listener configure no Kafka listener.
+    private static bool AffectsSecurity(string key) =>
+        key is "authorizer.class.name" or "super.users"
+        || (key.Contains("listener", StringComparison.Ordinal) && !key.StartsWith("barnabas.", StringComparison.Ordinal));
 
     private static bool IsDefaultRegistry(string key, string value) =>
         key.EndsWith("schema.registry.url", StringComparison.Ordinal)

@@ -19,12 +19,14 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
 
     private static readonly string[] PasswordMechanisms = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
 
+    /// <param name="config">The node's configuration.</param>
+    /// <param name="storesAclsOnly">Whether <c>barnabas start --apply</c> added the authorizer to an open node.</param>
     /// <returns>Null if the node must not run a console.</returns>
-    public static NodeConsoleAccess? Of(BrokerConfig config)
+    public static NodeConsoleAccess? Of(BrokerConfig config, bool storesAclsOnly = false)
     {
         var listeners = config.AdvertisedBrokerListeners;
         var isSecured =
-            !string.IsNullOrWhiteSpace(config.GetText("authorizer.class.name"))
+            (!storesAclsOnly && !string.IsNullOrWhiteSpace(config.GetText("authorizer.class.name")))
             || config.BrokerListeners.Any(listener => IsSasl(listener) || RequiresCertificate(config, listener));
         if (!isSecured)
         {
