@@ -286,7 +286,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Connector {{ $labels.connector }} has written records to its dead letter topic"
-          description: "Run barnabas explain connector {{ $labels.connector }} for the reason. Correct the records, and send them again."
+          description: "Find the reasons with barnabas explain connector or barnabas dead-letters list. Correct the records, and send them again."
       - alert: KafkaConnectorLostRecords
         expr: max by (job, connector) (kafka_connect_worker_connector_lost_records and kafka_connect_worker_connector_has_lost_records > 0)
         labels: { severity: critical }

@@ -12,6 +12,7 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
 {
     private const string BarnabasTopic = DeadLetterFormat.ErrorTopic;
     private const string ConnectTopic = "__connect.errors.topic";
+    private const string ConnectTarget = "__connect.errors.target.topic";
     private const string ShareTopic = "__dlq.errors.topic";
     private const string SpringTopic = "kafka_dlt-original-topic";
 
@@ -89,7 +90,7 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
     public static DeadLetter Parse(ConsumeResult<byte[]?, byte[]?> record)
     {
         var headers = record.Headers;
-        return headers.LastOrDefault(static header => header.Key is BarnabasTopic or ShareTopic or ConnectTopic or SpringTopic).Key switch
+        return headers.LastOrDefault(static header => header.Key is BarnabasTopic or ShareTopic or ConnectTopic or ConnectTarget or SpringTopic).Key switch
         {
             BarnabasTopic => FromText("errors.", "exception", "message") with
             {
@@ -108,6 +109,8 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
                 IsCommitted = bool.TryParse(Last(ShareDeadLetterHeaders.Committed), out var isCommitted) ? isCommitted : null,
             },
             ConnectTopic => FromText("__connect.errors.", "exception.class.name", "exception.message"),
+            // A source's record was in no topic, so it has a reason but no origin.
+            ConnectTarget => new(record) { Exception = Last("__connect.errors.exception.class.name"), Message = Last("__connect.errors.exception.message") },
             // Spring appends the origin headers at each failure, and writes numbers in binary.
             SpringTopic => new(record)
             {

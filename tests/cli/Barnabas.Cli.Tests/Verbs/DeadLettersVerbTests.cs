@@ -46,6 +46,15 @@ public sealed class DeadLettersVerbTests(BrokerFixture broker) : IClassFixture<B
     }
 
     [Fact]
+    public async Task A_source_connectors_dead_letter_has_a_reason_but_no_origin()
+    {
+        await CreateAsync("rejected");
+        await ProduceAsync("rejected", [1], [Text("__connect.errors.target.topic", "averages"), Text("__connect.errors.exception.message", "not a number")]);
+
+        Assert.Matches("Z +- +- +not a number", (await RunAsync("list", "rejected")).Out);
+    }
+
+    [Fact]
     public async Task Replay_needs_a_flag_for_the_unverifiable_dead_letters_of_Apache_Kafka()
     {
         await CreateAsync("jobs");
