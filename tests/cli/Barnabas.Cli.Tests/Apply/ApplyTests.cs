@@ -132,6 +132,42 @@ public sealed class ApplyTests(TestPlatform platform) : IClassFixture<TestPlatfo
     }
 
     [Fact]
+    public async Task A_failed_connector_is_restarted_after_a_change_that_may_repair_it()
+    {
+        using var output = new TestDirectory();
+        var yaml = $"connectors: {{repaired: {{config: {{connector.class: FileStreamSink, topics: repaired, file: '{output.Path}/absent/file'}}}}}}";
+        Assert.Contains("Connector repaired is FAILED", (await platform.ApplyAsync(yaml)).Out);
+        Directory.CreateDirectory($"{output.Path}/absent");
+
+        var run = await platform.ApplyAsync(yaml + "\ntopics: {repair: {}}");
+
+        Assert.Equal((0, "+ topic repair\nConnector repaired is RUNNING, with 1 task.\nApplied 1 change.\n"), (run.Status, run.Out));
+    }
+
+    [Fact]
+    public async Task A_query_on_an_empty_topic_is_not_blocked()
+    {
+        var run = await platform.ApplyAsync(
+            "topics: {quiet: {}}\nconnectors: {idle: {config: {connector.class: SqlSource, query: SELECT a FROM quiet, topic: loud}}}"
+        );
+
+        Assert.Contains("Connector idle is RUNNING, with 1 task.\n", run.Out);
+    }
+
+    [Fact]
+    public async Task An_ACL_that_was_removed_from_the_files_is_reported()
+    {
+        Assert.Equal(0, (await platform.ApplyAsync("acls: [{principal: User:k, allow: [Read, Write], deny: Delete, topic: k}]")).Status);
+
+        var revoked = await platform.ApplyAsync("acls: [{principal: User:k, allow: Read, deny: Delete, topic: k}]");
+        var granted = await platform.ApplyAsync("acls: [{principal: User:k, allow: [Read, Write, Delete], topic: k}]");
+
+        Assert.Equal((0, 1), (revoked.Status, granted.Status));
+        Assert.StartsWith("Warning: a.yaml:1: acls: The cluster keeps the ACL 'allow User:k Write on topic k'", revoked.Error);
+        Assert.Contains("This grant has no effect. The cluster keeps the ACL 'deny User:k Delete on topic k'", granted.Error);
+    }
+
+    [Fact]
     public async Task An_export_replaces_only_its_own_files_and_only_on_request()
     {
         using var directory = new TestDirectory(("README.md", "Notes"), (".git/a.yaml", ""));

@@ -56,6 +56,12 @@ public sealed class ExportPropertyTests
         Assert.Equal(0, (await target.RunAsync("export", second)).Status);
         Assert.Equal(first.Files, second.Files);
         Assert.Equal(await DescribeAsync(source), await DescribeAsync(target));
+
+        // Files that turn the denials into grants do not describe this cluster.
+        var grants = new Definitions();
+        foreach (var (acl, place) in wanted.Acls.Where(pair => pair.Key.PermissionType == AclPermissionType.Deny))
+            grants.Acls[acl with { PermissionType = AclPermissionType.Allow }] = place;
+        Assert.Equal(grants.Acls.Count, (await new Applier(target.Clients, grants).PlanAsync()).Errors.Count);
     }
 
     [Fact]

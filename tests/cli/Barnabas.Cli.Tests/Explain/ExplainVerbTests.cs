@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Tests.Support;
 
@@ -43,11 +44,16 @@ public sealed class ExplainVerbTests(BrokerFixture broker) : IClassFixture<Broke
     }
 
     [Fact]
+    public void An_untrusted_worker_is_answered_with_the_keys_of_the_connection_file() =>
+        Assert.Contains("connect.ssl.truststore.location", WorkerAdvice.For(new HttpRequestException(HttpRequestError.SecureConnectionError)));
+
+    [Fact]
     public async Task An_unreachable_worker_is_reported_without_its_password()
     {
         var run = await broker.RunAsync("explain", "connector", "sink", "--connect", $"http://admin:secret@127.0.0.1:{FreePorts.Next()}");
         Assert.Equal(1, run.Status);
         Assert.Contains("Failed to read from Kafka Connect", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Start the worker", run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", run.Error, StringComparison.Ordinal);
     }
 

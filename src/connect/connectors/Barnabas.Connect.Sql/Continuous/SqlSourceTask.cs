@@ -164,7 +164,7 @@ internal sealed class SqlSourceTask : SourceTask
             await _input!.ScanAsync(rows, isSample, stop);
             if (rows.Count == 0 && !isSample)
             {
-                _context.WaitsFor($"the first record of {_config.Input}");
+                // An empty topic makes the task idle, not blocked, so it reports no wait.
                 await Task.Delay(ProbeInterval, _context.Time, stop);
                 return null;
             }
@@ -172,7 +172,6 @@ internal sealed class SqlSourceTask : SourceTask
             {
                 if (rows.Count == 0)
                     continue;
-                _context.WaitsFor(null);
                 var columns = context.Plan([], rows.Scanner.Fields);
                 RequireTimeField([.. rows.Scanner.Fields.Select(field => field.Name), .. _config.Declared.Select(column => column.Name)]);
                 if (columns.TrueForAll(column => column.NestedColumns.Count == 0))

@@ -64,17 +64,26 @@ internal sealed class Applier(ClusterClients cluster, Definitions wanted)
         }
     }
 
-    /// <summary>Returns the states of the directory's connectors that exist, after those of the changed ones have settled.</summary>
-    public async Task<List<ConnectorOutcome>> ObserveConnectorsAsync()
+    /// <summary>Returns the states of the directory's connectors that exist, after those of the changed and restarted ones have settled.</summary>
+    public async Task<List<ConnectorOutcome>> SettleConnectorsAsync()
     {
-        var changed = Applied.Where(change => change is ConfigureConnector or SetConnectorState).ToLookup(change => change.Name);
+        var changed = Applied.Where(change => change is ConfigureConnector or SetConnectorState).Select(change => change.Name).ToHashSet();
         var states = _snapshot.Connectors.ToDictionary(pair => pair.Key, pair => pair.Value.Status);
+        // A new topic, ACL or schema may be the repair, so an earlier failure says nothing about this run.
+        if (Applied.Any(change => change is not (ConfigureConnector or SetConnectorState)))
+        {
+            foreach (var name in states.Keys.Where(name => OutcomeOf(name).State == ConnectorOutcome.Failed))
+            {
+                if (changed.Add(name))
+                    await cluster.Connect.RestartFailedAsync(name);
+            }
+        }
         var (start, since, previous) = (cluster.Time.GetTimestamp(), cluster.Time.GetTimestamp(), "");
         while (changed.Count > 0)
         {
-            foreach (var name in changed.Select(group => group.Key))
+            foreach (var name in changed)
                 states[name] = await cluster.Connect.ReadStatusAsync(name);
-            var outcomes = changed.Select(group => OutcomeOf(group.Key)).ToList();
+            var outcomes = changed.Select(OutcomeOf).ToList();
             if (string.Join('\n', outcomes.Select(outcome => (outcome.State, outcome.Tasks))) is var current && current != previous)
                 (since, previous) = (cluster.Time.GetTimestamp(), current);
             var needed = outcomes.Max(outcome =>
@@ -156,7 +165,7 @@ internal sealed record ConnectorOutcome(string Name, string State, int Tasks, st
         List<WorkState> all = [status.Instance, .. status.Tasks];
         var worst = all.Find(work => work.State == Failed) ?? all.Find(work => work.State is "UNASSIGNED" or "RESTARTING") ?? status.Instance;
         var reason = worst.Error
-            ?? all.Select(work => work.WaitsFor is null ? work.Error : $"{work.Name} waits for {work.WaitsFor}").FirstOrDefault(text => text is not null);
+            ?? all.Select(work => work.WaitsFor is null ? work.Error : $"{work.Name} is waiting: {work.WaitsFor}").FirstOrDefault(text => text is not null);
         return new(name, worst.State, status.Tasks.Count, reason is null ? null : mask(reason));
     }
 }

@@ -43,7 +43,7 @@ internal sealed class ApplyRun(Definitions wanted, ApplyReport report)
             if (plan.Errors.Count == 0 && !IsDryRun)
                 await applier.ExecuteAsync(plan, Applier.StepsOf(plan));
             if (plan.Errors.Count == 0)
-                connectors = await applier.ObserveConnectorsAsync();
+                connectors = await applier.SettleConnectorsAsync();
         }
         catch (OperationCanceledException) when (cluster.Stop.IsCancellationRequested)
         {

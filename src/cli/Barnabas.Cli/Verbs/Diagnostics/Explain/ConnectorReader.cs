@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Operations.Diagnostics;
 using Barnabas.Transport.Tls;
 using Barnabas.WebConsole.Connecting;
@@ -14,10 +15,6 @@ namespace Barnabas.Cli.Verbs.Diagnostics.Explain;
 /// <param name="timeout">The timeout of each request.</param>
 internal sealed class ConnectorReader(Uri url, TlsContext? tls, TimeSpan timeout) : IDisposable
 {
-    private const string AddressHint = "Specify the worker with --connect URL. If it requires a login, use --connect https://USER:PASSWORD@HOST:PORT.";
-    private const string TrustHint =
-        "The worker must use HTTPS, with a certificate for that host name. To trust a private certificate authority, set SSL_CERT_FILE to its PEM file.";
-
     private readonly HttpClient _http = WorkerHttpClient.Create(url, tls, timeout, timeout);
 
     /// <summary>Returns the ID of the worker's Kafka cluster.</summary>
@@ -49,11 +46,11 @@ internal sealed class ConnectorReader(Uri url, TlsContext? tls, TimeSpan timeout
         catch (Exception error) when (error is HttpRequestException or JsonException || (error is OperationCanceledException && !stop.IsCancellationRequested))
         {
             throw error is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
-                ? Failure($"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}", TrustHint)
-                : Failure(error.Message.TrimEnd('.'));
+                ? Failure($"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}", error)
+                : Failure(error.Message.TrimEnd('.'), error);
         }
     }
 
-    private VerbException Failure(string reason, string hint = AddressHint) =>
-        new($"Failed to read from Kafka Connect at {_http.BaseAddress}: {Explanation.Printable(reason)}.") { Hint = hint };
+    private VerbException Failure(string reason, Exception? cause = null) =>
+        new($"Failed to read from Kafka Connect at {_http.BaseAddress}: {Explanation.Printable(reason)}.") { Hint = WorkerAdvice.For(cause) };
 }

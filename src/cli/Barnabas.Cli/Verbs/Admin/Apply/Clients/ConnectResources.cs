@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Barnabas.Cli.Framework.Connections;
 using Barnabas.Cli.Verbs.Admin.Apply.Files;
 using Barnabas.Cli.Verbs.Admin.Apply.Planning;
 using Barnabas.Configuration;
@@ -96,6 +97,12 @@ internal sealed class ConnectResources(ConnectWorker worker, string address, Tim
         return response.IsSuccess ? null : new(change.Place, (change as ConfigureConnector)?.Secrets.MaskMessage(MessageOf(response)) ?? MessageOf(response));
     }
 
+    public async Task RestartFailedAsync(string name)
+    {
+        if (await SendAsync("POST", ["connectors", name, "restart"], null, "includeTasks=true&onlyFailed=true") is { IsSuccess: false } response)
+            throw new OperationException($"The worker did not restart the failed connector {name}: it returned HTTP {response.Status}.");
+    }
+
     private static JsonObject ToJson(Dictionary<string, string> config) => new(config.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
 
     private static string MessageOf(ConnectResponse response) =>
@@ -148,11 +155,11 @@ internal sealed class ConnectResources(ConnectWorker worker, string address, Tim
             var response => throw Failure($"it returned HTTP {response.Status}"),
         };
 
-    private async Task<ConnectResponse> SendAsync(string method, string[] path, JsonNode? body)
+    private async Task<ConnectResponse> SendAsync(string method, string[] path, JsonNode? body, string query = "")
     {
         for (var start = time.GetTimestamp(); ; await Task.Delay(RetryBackoff, time, stop))
         {
-            var response = await GuardAsync(() => worker.SendAsync(method, path, "", body, stop));
+            var response = await GuardAsync(() => worker.SendAsync(method, path, query, body, stop));
             if (
                 response.Status != 409
                 || MessageOf(response).Contains("already exists", StringComparison.Ordinal)
@@ -171,11 +178,12 @@ internal sealed class ConnectResources(ConnectWorker worker, string address, Tim
         catch (Exception error) when (error is HttpRequestException || (error is OperationCanceledException && !stop.IsCancellationRequested))
         {
             throw Failure(
-                error is HttpRequestException { StatusCode: HttpStatusCode.Unauthorized } ? "it requires a valid USER:PASSWORD@ in its URL" : error.Message
+                error is HttpRequestException { StatusCode: HttpStatusCode.Unauthorized } ? "it requires a valid USER:PASSWORD@ in its URL" : error.Message,
+                error
             );
         }
     }
 
-    private OperationException Failure(string reason) =>
-        new($"Cannot use Kafka Connect at {address}: {reason.TrimEnd('.')}. Specify the worker with --connect.");
+    private OperationException Failure(string reason, Exception? cause = null) =>
+        new($"Cannot use Kafka Connect at {address}: {reason.TrimEnd('.')}. {WorkerAdvice.For(cause)}");
 }

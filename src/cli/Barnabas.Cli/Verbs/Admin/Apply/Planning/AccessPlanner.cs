@@ -40,6 +40,22 @@ internal static class AccessPlanner
             else
                 plan.Changes.Add(new CreateAcl(acl, Describe(acl), place) { IsCreation = true });
         }
+        ReportKeptAcls(plan, wanted, cluster);
+    }
+
+    // Removing a line revokes nothing, and changing deny to allow grants nothing, because the old ACL stays.
+    private static void ReportKeptAcls(Plan plan, Definitions wanted, ClusterSnapshot cluster)
+    {
+        var places = wanted.Acls.DistinctBy(pair => pair.Key.Principal).ToDictionary(pair => pair.Key.Principal, pair => pair.Value);
+        var kept = cluster.Acls.Where(acl => places.ContainsKey(acl.Principal) && !wanted.Acls.ContainsKey(acl));
+        foreach (var acl in kept.OrderBy(Describe, StringComparer.Ordinal))
+        {
+            var message = $"The cluster keeps the ACL '{Describe(acl)}', which the files omit. Remove it with kafka-acls.sh, or add it to the files.";
+            if (wanted.Acls.TryGetValue(acl with { PermissionType = AclPermissionType.Allow }, out var grant))
+                plan.Errors.Add(new(grant, $"This grant has no effect. {message}"));
+            else
+                plan.Warnings.Add(new(places[acl.Principal], message));
+        }
     }
 
     private static string Describe(AclBinding acl) =>
