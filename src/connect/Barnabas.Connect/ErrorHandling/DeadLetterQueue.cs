@@ -33,6 +33,7 @@ internal sealed class DeadLetterQueue(
     private const string Prefix = "__connect.errors.";
     private const int ShortMessageLength = 500;
 
+    private readonly ErrorTraces _traces = new();
     private int _pendingWrites;
 
     /// <summary>The topic's name.</summary>
@@ -159,7 +160,7 @@ internal sealed class DeadLetterQueue(
         Add(headers, "exception.class.name", failure.Error.GetType().FullName!);
         Add(headers, "exception.message", isShort ? message[..Math.Min(message.Length, ShortMessageLength)] : message);
         if (!isShort)
-            Add(headers, "exception.stacktrace", Mask.Apply(failure.Error.ToString()));
+            Add(headers, "exception.stacktrace", Mask.Apply(_traces.Of(failure.Error)));
         return headers;
     }
 

@@ -2,6 +2,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Tasks;
+using Barnabas.Connect.Threading;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 
@@ -34,7 +35,8 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
         ArgumentNullException.ThrowIfNull(error);
         if (_isClosed)
             return Task.FromException(new ConnectException($"Task {task} has stopped and can no longer report records."));
-        var stored = StoreAsync(record, error);
+        var failure = new RecordFailure(ErrorStage.TaskPut, taskClass, error, 1);
+        var stored = record.Original is { } original ? SkipAsync(original, failure, CancellationToken.None) : SkipCreatedAsync(record, failure);
         if (stored.IsCompletedSuccessfully)
             return stored;
         var bytes = PendingLetters.SizeOf(record.Original?.Key, record.Original?.Value);
@@ -47,6 +49,7 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     /// <exception cref="ConnectException">It cannot be written.</exception>
     public async Task SkipAsync(ConsumedRecord record, RecordFailure failure, CancellationToken cancellationToken)
     {
+        PluginThreads.Leave();
         var partition = new TopicPartition(record.Topic, record.Partition);
         ledger.Take(partition, record.Offset);
         var reason = skipped.Add(record.Location, failure);
@@ -103,8 +106,12 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
         return setup.DeadLetters?.AbortAsync() ?? Task.CompletedTask;
     }
 
-    private async Task StoreAsync(SinkRecord record, Exception error) =>
-        await SkipAsync(record.Original ?? await SerializeAsync(record), new RecordFailure(ErrorStage.TaskPut, taskClass, error, 1), CancellationToken.None);
+    private async Task SkipCreatedAsync(SinkRecord record, RecordFailure failure)
+    {
+        var serialized = await SerializeAsync(record);
+        PluginThreads.Leave();
+        await SkipAsync(serialized, failure, CancellationToken.None);
+    }
 
     // A record that the sink created has no consumed bytes.
     private async ValueTask<ConsumedRecord> SerializeAsync(SinkRecord record)

@@ -258,6 +258,7 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
 
     private async Task StoreDeadLetterAsync(DeadLetter letter, RecordFailure failure)
     {
+        PluginThreads.Leave();
         if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
             Records.Settle(RecordOutcome.DeadLettered);
         else

@@ -37,6 +37,16 @@ internal sealed class PluginThreads : SynchronizationContext
     /// <summary>Runs a synchronous call on a plugin thread.</summary>
     public static Task<T> CallAsync<T>(Func<T> call) => RunAsync(() => Task.FromResult(call()));
 
+    /// <summary>
+    /// Lets the rest of the calling async method, which must call no plugin, continue on any thread. For methods of which thousands are pending at once:
+    /// each of their continuations would wake or start a plugin thread.
+    /// </summary>
+    public static void Leave()
+    {
+        if (Current == Shared)
+            SetSynchronizationContext(null);
+    }
+
     /// <summary>Cancels a token that was passed to plugins. The cancellation callbacks run on a plugin thread, because they may block or throw.</summary>
     /// <exception cref="AggregateException">A callback threw.</exception>
     public static Task CancelAsync(CancellationTokenSource source) =>
