@@ -81,7 +81,11 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
     [InlineData("mysql", "collated")]
     [InlineData("mysql", "unique")]
     [InlineData("mysql", "cascade")]
-    public async Task Deletes_and_alternating_schemas_and_tables_share_statements(string database, string tables)
+    [InlineData("postgresql", "trigger")]
+    [InlineData("mysql", "trigger")]
+    [InlineData("postgresql", "tree")]
+    [InlineData("mysql", "tree")]
+    public async Task Deletes_and_alternating_schemas_and_tables_share_requests(string database, string tables)
     {
         var config = await CreateTablesAsync(database, tables);
         await using var sink = await TestSink.StartAsync(config, Upserts);
@@ -95,6 +99,7 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
             [
                 .. from n in Enumerable.Range(first, count)
                 from topic in (string[])["parent", "child"]
+                where topic == "parent" || tables != "trigger"
                 let deletes = n % 5 == 4 && (topic == "child" || tables != "cascade")
                 select Change(sink, topic, KeyOf(topic, tables, deletes ? n - 3 : n), deletes ? null : Row(Versions[n % 2], n, 1)),
             ];
@@ -153,6 +158,7 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
 
     [Theory]
     [InlineData("postgresql")]
+    [InlineData("mysql")]
     [InlineData("sqlite")]
     public async Task A_trigger_that_is_added_later_sees_the_changes_in_order(string database)
     {
@@ -167,6 +173,39 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
         Assert.Equal("1", await RunAsync(connection, "select v from child"));
 
         SinkRecord Put(int id) => Change(sink, "parent", id, Row(Versions[0], id, null));
+    }
+
+    [Fact]
+    public async Task A_trigger_that_MySQL_hides_from_the_user_sees_the_changes_in_order()
+    {
+        var database = await mySql.CreateDatabaseAsync();
+        await database.QueryAsync(
+            $"\ndelimiter //\n{Definition("mysql", "trigger").Replace("@", "")}//\nrevoke trigger on {database.Name}.* from {database.Name}"
+        );
+        await using var sink = await TestSink.StartAsync(database, Upserts);
+
+        await sink.PutRecordsAsync(Put(0), Put(1), Change(sink, "parent", 0, null), Put(2));
+
+        Assert.Equal(["2"], await database.QueryAsync("select v from child"));
+
+        SinkRecord Put(int id) => Change(sink, "parent", id, Row(Versions[0], id, null));
+    }
+
+    [Theory]
+    [InlineData("postgresql")]
+    [InlineData("mysql")]
+    public async Task Deletes_of_parents_between_rows_of_children_share_requests(string database)
+    {
+        var config = await CreateTablesAsync(database, "cascade");
+        await using var connection = await OpenAsync(config);
+        await using var sink = await TestSink.StartAsync(config, Upserts);
+        await sink.PutRecordsAsync([.. Changes(0)]);
+
+        Assert.InRange(await CountStatementsAsync(() => sink.PutRecordsAsync([.. Enumerable.Range(1, 100).SelectMany(Changes)])), 1, 15);
+        Assert.Equal("100", await RunAsync(connection, "select id from child"));
+
+        SinkRecord[] Changes(int n) =>
+            [Change(sink, "parent", n, Row(Versions[0], n, null)), Change(sink, "child", n, Row(Versions[0], n, null)), Change(sink, "parent", n - 1, null)];
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

@@ -18,6 +18,13 @@ public interface ISinkDialect
     /// <summary>Returns which rows with and without a value for a column <see cref="WriteAsync"/> accepts together.</summary>
     internal Omission OmissionOf(TableWrite write, TargetColumn column) => Omission.Unsupported;
 
+    /// <summary>Performs small writes in order, with as few round trips as possible. An error need not identify its write.</summary>
+    internal async Task WriteAllAsync(DbTransaction transaction, IReadOnlyList<WriteRun> runs, CancellationToken cancellationToken)
+    {
+        foreach (var (write, rows) in runs)
+            await WriteAsync(transaction, write, rows, cancellationToken);
+    }
+
     /// <summary>Returns all parts of a dotted table name, without their quotes.</summary>
     internal List<string> PartsOf(string name) => TableId.PartsOf(name);
 

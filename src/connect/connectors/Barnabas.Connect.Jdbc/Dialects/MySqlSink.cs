@@ -25,6 +25,13 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
     private const string ChecksQuery = "SELECT check_clause FROM information_schema.check_constraints WHERE constraint_schema = {0} AND table_name = {1}";
     private const string TriggersQuery =
         "SELECT CONCAT(action_timing, ' ', event_manipulation) FROM information_schema.triggers WHERE event_object_schema = {0} AND event_object_table = {1}";
+
+    // The catalog can hide the triggers from other users. It lists no privileges of roles.
+    private const string IsTriggerGrant = "WHERE privilege_type = 'TRIGGER' AND REPLACE(grantee, '''', '') = CURRENT_USER()";
+    private const string TriggerGrantsQuery =
+        $"SELECT privilege_type FROM information_schema.user_privileges {IsTriggerGrant}; "
+        + $"SELECT privilege_type FROM information_schema.schema_privileges {IsTriggerGrant} AND CAST({{0}} AS BINARY) LIKE table_schema; "
+        + $"SELECT privilege_type FROM information_schema.table_privileges {IsTriggerGrant} AND table_schema = {{0}} AND table_name = {{1}}";
     private const string ParentsQuery =
         "SELECT CONCAT(HEX(referenced_table_schema), ':', referenced_table_name) FROM information_schema.key_column_usage "
         + "WHERE table_schema = {0} AND table_name = {1} AND referenced_table_name IS NOT NULL";
@@ -34,6 +41,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
     private const string UniqueKeysQuery =
         "SELECT CONCAT(HEX(index_name), ':', COALESCE(column_name, '')) FROM information_schema.statistics "
         + "WHERE table_schema = {0} AND table_name = {1} AND non_unique = 0";
+    private const string DependenciesQuery = $"{TriggersQuery}; {ParentsQuery}; {UniqueKeysQuery}";
     private const string TableTypeQuery = "SELECT table_type FROM information_schema.tables WHERE table_schema = {0} AND table_name = {1}";
 
     private string? _keyCollation;
@@ -74,6 +82,9 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         var columns = await MySqlTableColumn.ReadAllAsync(connection, table, cancellationToken);
         if (columns.Count > 0)
         {
+            // Read first, so that a refresh notices a change during the lookup.
+            var state = await ReadDependenciesAsync(connection, table, cancellationToken);
+
             // MariaDB reports a JSON column as LONGTEXT.
             var mayHideJson = _isMariaDb && columns.Exists(column => column.TypeName == "longtext");
             var checks = mayHideJson ? await QueryCatalogAsync(connection, ChecksQuery, table, cancellationToken) : [];
@@ -81,6 +92,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             var keyParts = (await QueryCatalogAsync(connection, UniqueKeysQuery, table, cancellationToken)).ConvertAll(part => part.Split(':', 2));
             var isBaseTable = await QueryCatalogAsync(connection, TableTypeQuery, table, cancellationToken) is ["BASE TABLE"];
             var triggers = await QueryCatalogAsync(connection, TriggersQuery, table, cancellationToken);
+            var isObserved = !isBaseTable || triggers.Count > 0 || await QueryCatalogAsync(connection, TriggerGrantsQuery, table, cancellationToken) is [];
             var hasOtherUniqueKey = keyParts.Exists(part => part[0] != Convert.ToHexString("PRIMARY"u8));
             var collations = await QueryCatalogAsync(connection, KeyCollationsQuery, table, cancellationToken);
             var hasBinaryText = !hasOtherUniqueKey && collations.Count > 0 && collations.TrueForAll(name => name.EndsWith("_bin", StringComparison.Ordinal));
@@ -90,7 +102,8 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
                 UniqueKeys = [.. keyParts.GroupBy(part => part[0], part => part[1]).Select(index => index.ToArray())],
                 LacksUniqueKey = keyParts.Count == 0 && isBaseTable,
                 ObservesAssignments = triggers.Contains("BEFORE INSERT"),
-                Dependencies = new(table.Name, IsObserved: !isBaseTable || triggers.Count > 0, hasOtherUniqueKey, hasBinaryText, ancestors),
+                Dependencies = new(table.Name, isObserved, hasOtherUniqueKey, hasBinaryText, ancestors),
+                Types = state,
             };
         }
         await using var command = connection.CreateCommand();
@@ -102,6 +115,8 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     public async Task<TargetTable?> RefreshAsync(DbTransaction transaction, TableId table, TargetTable known, CancellationToken cancellationToken)
     {
+        if (await ReadDependenciesAsync(transaction.Connection!, table, cancellationToken) != known.Types)
+            return await FindAsync(transaction.Connection!, table, cancellationToken);
         var columns = (await MySqlTableColumn.ReadAllAsync(transaction.Connection!, table, cancellationToken)).ConvertAll(column =>
             TargetOf(column, holdsJson: column.TypeName == "longtext" && known.Find(column.Name)?.HoldsJson == true)
         );
@@ -208,21 +223,44 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             : $"{modify} {column.DeclaredType} NULL; UPDATE {table.Name} SET {Name(column.Name)} = NULL; {modify} {type} NULL";
     }
 
-    public async Task WriteAsync(DbTransaction transaction, TableWrite write, IReadOnlyList<object?[]> rows, CancellationToken cancellationToken)
+    public Task WriteAsync(DbTransaction transaction, TableWrite write, IReadOnlyList<object?[]> rows, CancellationToken cancellationToken) =>
+        WriteAlikeAsync(transaction, [new(write, rows)], cancellationToken);
+
+    async Task ISinkDialect.WriteAllAsync(DbTransaction transaction, IReadOnlyList<WriteRun> runs, CancellationToken cancellationToken)
     {
-        // Otherwise the key 0 would insert a new row with a generated key each time.
-        var mode = write.Keys.Any(key => key.Target.IsIdentity) ? StrictMode + ",NO_AUTO_VALUE_ON_ZERO" : StrictMode;
+        List<WriteRun> alike = [];
+        foreach (var run in runs)
+        {
+            if (alike is [{ Write: var first }, ..] && (ChecksCasts(first) || ChecksCasts(run.Write) || ModeOf(first) != ModeOf(run.Write)))
+            {
+                await WriteAlikeAsync(transaction, alike, cancellationToken);
+                alike.Clear();
+            }
+            alike.Add(run);
+        }
+        await WriteAlikeAsync(transaction, alike, cancellationToken);
+    }
+
+    // Otherwise the key 0 would insert a new row with a generated key each time.
+    private static string ModeOf(TableWrite write) => write.Keys.Any(key => key.Target.IsIdentity) ? StrictMode + ",NO_AUTO_VALUE_ON_ZERO" : StrictMode;
+
+    private static bool ChecksCasts(TableWrite write) => write.Mode == WriteMode.Delete && write.Keys.Any(key => key.Target.Cast.Length > 0);
+
+    private async Task WriteAlikeAsync(DbTransaction transaction, List<WriteRun> runs, CancellationToken cancellationToken)
+    {
+        var (mode, checksCasts) = (ModeOf(runs[0].Write), ChecksCasts(runs[0].Write));
         var connection = transaction.Connection!;
         if (_session is not { } known || known.Transaction != transaction || known.Mode != mode)
             _session = (transaction, mode, await MySqlSession.RefreshForWriteAsync(connection, mode, cancellationToken));
         var session = _session.Value.State;
-        var checksCasts = write.Mode == WriteMode.Delete && write.Keys.Any(key => key.Target.Cast.Length > 0);
+        var values = new MySqlValues(zone, session.Offset);
+        var statements = runs.SelectMany(run => new MySqlStatements(run.Write, values, session.MaxPacketBytes, _isMariaDb).For(run.Rows));
 
         // The next statement is built while the server runs the current one. The server's error takes precedence, because it concerns earlier rows.
         var running = Task.CompletedTask;
         try
         {
-            foreach (var statement in new MySqlStatements(write, new MySqlValues(zone, session.Offset), session.MaxPacketBytes, _isMariaDb).For(rows))
+            foreach (var statement in runs.Count == 1 ? statements : MySqlStatements.Join(statements, session.MaxPacketBytes))
             {
                 await running;
                 running = checksCasts ? DeleteStrictlyAsync(connection, statement, cancellationToken) : RunAsync(connection, statement, cancellationToken);
@@ -261,6 +299,9 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         }
     }
 
+    private static async Task<string> ReadDependenciesAsync(DbConnection connection, TableId table, CancellationToken cancellationToken) =>
+        string.Join('\n', (await QueryCatalogAsync(connection, DependenciesQuery, table, cancellationToken)).Order(StringComparer.Ordinal));
+
     // The catalog is fast only for one table at a time.
     private static async Task<List<string>> FindAncestorsAsync(DbConnection connection, TableId table, CancellationToken cancellationToken)
     {
@@ -289,8 +330,11 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         );
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         List<string> values = [];
-        while (await reader.ReadAsync(cancellationToken))
-            values.Add(MySqlText.Read(reader, 0));
+        do
+        {
+            while (await reader.ReadAsync(cancellationToken))
+                values.Add(MySqlText.Read(reader, 0));
+        } while (await reader.NextResultAsync(cancellationToken));
         return values;
 
         static string Quoted(string name) => MySqlText.AppendLiteral(new StringBuilder(), name).ToString();

@@ -34,6 +34,25 @@ internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long
     /// <summary>Whether an upsert has failed because it matched the row of another key.</summary>
     public static bool MatchedOtherKey(MySqlException error) => error.Number == 1690 && error.Message.Contains(KeyGuard + " + ", StringComparison.Ordinal);
 
+    /// <summary>Combines small statements, in order, into requests that each fit in a packet.</summary>
+    public static IEnumerable<string> Join(IEnumerable<string> statements, long maxPacketBytes)
+    {
+        var maxCharacters = Math.Min(FirstBatchCharacters, (maxPacketBytes - PacketOverheadBytes) / MaxBytesPerCharacter);
+        var sql = new StringBuilder();
+        foreach (var statement in statements)
+        {
+            if (sql.Length > 0 && sql.Length + statement.Length >= maxCharacters)
+            {
+                yield return sql.ToString();
+                sql.Clear();
+            }
+            sql.Append(sql.Length == 0 ? "" : ";").Append(statement);
+        }
+
+        if (sql.Length > 0)
+            yield return sql.ToString();
+    }
+
     /// <exception cref="DataException">A value does not fit its column, or a row does not fit a packet.</exception>
     public IEnumerable<string> For(IReadOnlyList<object?[]> rows)
     {

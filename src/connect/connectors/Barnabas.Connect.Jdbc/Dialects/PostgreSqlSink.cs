@@ -192,6 +192,20 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
         await new PostgreSqlWriter((NpgsqlTransaction)transaction, write, zone).WriteAsync(resolved, cancellationToken);
     }
 
+    async Task ISinkDialect.WriteAllAsync(DbTransaction transaction, IReadOnlyList<WriteRun> runs, CancellationToken cancellationToken)
+    {
+        var connection = (NpgsqlConnection)transaction.Connection!;
+        await using var batch = new NpgsqlBatch(connection, (NpgsqlTransaction)transaction);
+        foreach (var (write, rows) in runs)
+        {
+            var resolved = await PostgreSqlZonedTimes.ResolveAsync(connection, write, rows, zone, cancellationToken);
+            new PostgreSqlWriter((NpgsqlTransaction)transaction, write, zone).AddTo(batch, resolved);
+        }
+
+        if (batch.BatchCommands.Count > 0)
+            await batch.ExecuteNonQueryAsync(cancellationToken);
+    }
+
     public async Task CheckAtOnceAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand("set constraints all immediate", (NpgsqlConnection)connection);

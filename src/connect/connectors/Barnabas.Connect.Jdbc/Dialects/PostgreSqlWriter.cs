@@ -27,6 +27,15 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
             await ExecuteAsync(rows, statement, cancellationToken);
     }
 
+    public void AddTo(NpgsqlBatch batch, IReadOnlyList<object?[]> rows)
+    {
+        if (Statement() is not { } statement)
+            return;
+        var command = new NpgsqlBatchCommand(statement);
+        Bind(command.Parameters, rows);
+        batch.BatchCommands.Add(command);
+    }
+
     // Returns null if a column has no binary COPY encoder.
     private List<(int At, CopyEncoder Encode)>? Encoders()
     {
@@ -83,11 +92,16 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
     private async Task ExecuteAsync(IReadOnlyList<object?[]> rows, string statement, CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand(statement, transaction.Connection, transaction);
-        for (var i = 0; i < write.Columns.Count; i++)
-            command.Parameters.Add(PostgreSqlColumnArrays.Of(rows, i, write.Columns[i], zone));
-        if (_flagged.Count > 0)
-            command.Parameters.Add(new NpgsqlParameter { Value = rows.Select(FlagsOf).ToArray(), NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Text });
+        Bind(command.Parameters, rows);
         await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    private void Bind(NpgsqlParameterCollection parameters, IReadOnlyList<object?[]> rows)
+    {
+        for (var i = 0; i < write.Columns.Count; i++)
+            parameters.Add(PostgreSqlColumnArrays.Of(rows, i, write.Columns[i], zone));
+        if (_flagged.Count > 0)
+            parameters.Add(new NpgsqlParameter { Value = rows.Select(FlagsOf).ToArray(), NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Text });
     }
 
     private string FlagsOf(object?[] row) => string.Create(_flagged.Count, (row, _flagged), static (flags, state) =>

@@ -53,3 +53,6 @@ public sealed record WriteColumn(TargetColumn Target, Schema Schema)
     /// <summary>Whether some rows have <see cref="Absent"/> as its value.</summary>
     internal bool IsSometimesAbsent { get; init; }
 }
+
+/// <summary>A write with its rows.</summary>
+internal readonly record struct WriteRun(TableWrite Write, IReadOnlyList<object?[]> Rows);

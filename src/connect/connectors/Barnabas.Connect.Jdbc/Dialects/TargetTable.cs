@@ -11,7 +11,7 @@ public sealed record TargetTable(string Name, IReadOnlyList<TargetColumn> Column
     /// <summary>Whether bulk inserts are possible, because no policies, rules or view triggers intervene.</summary>
     public bool TakesBulk { get; init; }
 
-    /// <summary>A fingerprint of the column types, used to detect changes; empty if not needed.</summary>
+    /// <summary>A fingerprint of the definition, such as the column types, used to detect changes; empty if not needed.</summary>
     public string Types { get; init; } = "";
 
     /// <summary>Whether a trigger, rule or view may distinguish a column that an upsert or update omits from one that it sets to its current value.</summary>

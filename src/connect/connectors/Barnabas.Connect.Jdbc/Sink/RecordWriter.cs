@@ -250,12 +250,12 @@ internal sealed class RecordWriter(
     {
         var schedule = new WriteSchedule(dialect, config.Values.GetInt("batch.size"), isFirstAttempt);
         schedule.Add(CollectionsMarshal.AsSpan(rows));
-        foreach (var (buffer, first) in schedule.Buffers)
+        foreach (var request in WriteRequest.Of(schedule.Buffers))
         {
-            Current = first;
+            Current = request.First;
             try
             {
-                await buffer.FlushAsync(transaction, cancellationToken);
+                await request.SendAsync(dialect, transaction, cancellationToken);
             }
             catch (DbException error) when (WriteFailures.RejectsStatement(error))
             {

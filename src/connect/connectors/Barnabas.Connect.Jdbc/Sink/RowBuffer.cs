@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Runtime.InteropServices;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
@@ -46,18 +45,12 @@ internal sealed class RowBuffer(ISinkDialect dialect, TableWrite write, bool isS
         _rows.Add(row);
     }
 
-    public async Task FlushAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    /// <summary>Returns the rows, divided as the dialect needs them. A truncation has one run without rows.</summary>
+    public IEnumerable<WriteRun> Runs()
     {
-        if (write is { Mode: WriteMode.Delete, Keys: [] })
-        {
-            await TableTruncation.ApplyAsync(dialect, transaction, write.Table, LaterTruncations, cancellationToken);
-            return;
-        }
-
         List<object?[]> all = (_deduplicates ? _rows.FindAll(row => row is not null) : _rows)!;
         var mayLackValues = isShared || write.Values.Any(column => column.Schema.Name == AnyValue.Name);
-        foreach (var (run, rows) in mayLackValues ? RowRuns.Split(dialect, write, all) : [(write, all)])
-            await dialect.WriteAsync(transaction, run, rows, cancellationToken);
+        return mayLackValues && all.Count > 0 ? RowRuns.Split(dialect, write, all) : [new(write, all)];
     }
 
     // A field that the newer row lacks keeps the older value. The rows must not change, because they are written again after an error.

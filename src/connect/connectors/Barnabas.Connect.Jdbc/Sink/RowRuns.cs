@@ -14,7 +14,7 @@ internal static class RowRuns
     }
 
     /// <summary>A run's write omits the columns that all of its rows lack, and marks those that only some lack.</summary>
-    public static IEnumerable<(TableWrite Write, IReadOnlyList<object?[]> Rows)> Split(ISinkDialect dialect, TableWrite write, List<object?[]> rows)
+    public static IEnumerable<WriteRun> Split(ISinkDialect dialect, TableWrite write, List<object?[]> rows)
     {
         Omission[] omissions = [.. write.Columns.Select(column => dialect.OmissionOf(write, column.Target))];
         var (run, extended) = (new Seen[omissions.Length], new Seen[omissions.Length]);
@@ -45,13 +45,13 @@ internal static class RowRuns
         return true;
     }
 
-    private static (TableWrite, IReadOnlyList<object?[]>) Project(TableWrite write, Seen[] run, List<object?[]> rows)
+    private static WriteRun Project(TableWrite write, Seen[] run, List<object?[]> rows)
     {
         if (Array.TrueForAll(run, seen => seen < Seen.Absent))
-            return (write, rows);
+            return new(write, rows);
         int[] kept = [.. Enumerable.Range(0, run.Length).Where(at => run[at] != Seen.Absent)];
         var values = kept.Skip(write.Keys.Count).Select(at => write.Columns[at] with { IsSometimesAbsent = run[at] > Seen.Absent });
         var projected = kept.Length == run.Length ? rows : rows.ConvertAll(row => Array.ConvertAll(kept, at => row[at]));
-        return (new TableWrite(write.Table, write.Mode, write.Keys, [.. values]), projected);
+        return new(new TableWrite(write.Table, write.Mode, write.Keys, [.. values]), projected);
     }
 }
