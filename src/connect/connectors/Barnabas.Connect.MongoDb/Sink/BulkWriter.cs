@@ -50,7 +50,7 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         }
     }
 
-    // Order is preserved within each collection. Nothing after an error that is not tolerated is written.
+    // The order within each collection is preserved, except by DeleteGroups. Nothing after an error that is not tolerated is written.
     private List<List<PendingWrite>> Batches(List<PendingWrite> writes)
     {
         var batches = new List<List<PendingWrite>>();
@@ -89,6 +89,7 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         else
         {
             await _stored.ResolveAsync(collection, batch, collection.Settings.WriteConcern, cancellationToken);
+            batch = await DeleteGroups.ArrangeAsync(collection, batch, cancellationToken);
         }
 
         // An ordered write stops at its first error. Smaller requests then keep a batch with many errors from being sent again after each.
