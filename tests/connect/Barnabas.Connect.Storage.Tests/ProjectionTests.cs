@@ -1,4 +1,5 @@
 using Barnabas.Connect.Data;
+using Barnabas.Connect.Storage.Schemas;
 using Barnabas.Connect.Storage.Tests.Support;
 
 namespace Barnabas.Connect.Storage.Tests;
@@ -6,6 +7,18 @@ namespace Barnabas.Connect.Storage.Tests;
 public sealed class ProjectionTests
 {
     private static readonly Schema Text = Schema.OptionalString;
+
+    [Fact]
+    public void Alternating_schemas_are_rebuilt_only_once()
+    {
+        var usual = new UsualSchemas(isParquet: true);
+        Schema[] versions = [.. ((string[])["a", "b"]).Select(name => SchemaBuilder.Struct().Named("t.Value").Field(name, Schema.Int32).Build())];
+        var first = usual.Of(versions[0]);
+
+        Assert.NotEqual(versions[0], first);
+        Assert.NotEqual(first, usual.Of(versions[1]));
+        Assert.Same(first, usual.Of(versions[0]));
+    }
 
     [Theory]
     [InlineData("BACKWARD")]

@@ -38,9 +38,9 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     private readonly SemaphoreSlim _storeAccess = new(1);
     private readonly Dictionary<string, InferredSchema> _inferred = [];
     private readonly Dictionary<(string Topic, string? Name), FixedSchema> _projections = [];
+    private readonly SchemaCache<FixedSchema> _validated = new();
+    private readonly SchemaCache<Projection> _checkedProjections = new();
     private (string Topic, InferredSchema Schema) _lastInferred;
-    private FixedSchema? _lastDeclared;
-    private (Schema? Source, Schema? Target, bool IsSafe) _lastProjection;
 
     // Most values fit their inferred schema as they are, so they are projected only after one has not.
     private bool _needsProjection = options.Json.OverflowColumn is not null;
@@ -237,10 +237,10 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
 
     private FixedSchema Validated(Schema schema, DatasetTypes types)
     {
-        if (ReferenceEquals(schema, _lastDeclared?.Current) && _lastDeclared.Types == types)
-            return _lastDeclared;
+        if (_validated.Find(schema) is { } known && known.Types == types)
+            return known;
         ColumnSchemas.Validate(schema, isParquet);
-        return _lastDeclared = new FixedSchema(schema) { Types = types };
+        return _validated.Add(schema, new FixedSchema(schema) { Types = types });
     }
 
     // BACKWARD and FULL write older versions with the newest schema that the task has seen, and FORWARD writes newer versions with the oldest.
@@ -264,8 +264,11 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
 
     private bool CanProject(Schema source, Schema target)
     {
-        if (!ReferenceEquals(source, _lastProjection.Source) || !ReferenceEquals(target, _lastProjection.Target))
-            _lastProjection = (source, target, SchemaProjection.PreservesValues(source, target, dropsAddedFields: options.Compatibility == "FORWARD"));
-        return _lastProjection.IsSafe;
+        if (_checkedProjections.Find(source) is { } known && ReferenceEquals(known.Target, target))
+            return known.IsSafe;
+        var isSafe = SchemaProjection.PreservesValues(source, target, dropsAddedFields: options.Compatibility == "FORWARD");
+        return _checkedProjections.Add(source, new(target, isSafe)).IsSafe;
     }
+
+    private sealed record Projection(Schema Target, bool IsSafe);
 }

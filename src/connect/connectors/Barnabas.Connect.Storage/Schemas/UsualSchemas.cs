@@ -6,15 +6,10 @@ namespace Barnabas.Connect.Storage.Schemas;
 /// <param name="isParquet">Whether a captured row's columns are optional. pyarrow cannot read a null if the first file's nested column is required.</param>
 internal sealed class UsualSchemas(bool isParquet)
 {
-    private (Schema? Given, Schema Usual) _last;
+    private readonly SchemaCache<Schema> _usual = new();
 
     /// <summary>Returns the file's schema for a record's, in which <see cref="RetypedFields"/> have their usual types.</summary>
-    public Schema Of(Schema schema)
-    {
-        if (!ReferenceEquals(schema, _last.Given))
-            _last = (schema, Restore(schema, depth: 0));
-        return _last.Usual;
-    }
+    public Schema Of(Schema schema) => _usual.Find(schema) ?? _usual.Add(schema, Restore(schema, depth: 0));
 
     private static Schema Optional(Schema schema) => schema.IsOptional ? schema : SchemaBuilder.Copy(schema).Optional().Build();
 
