@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Tests.Support;
 
@@ -33,7 +34,8 @@ public sealed class StalledOutputTests(BrokerFixture broker) : IClassFixture<Bro
         Start(Fill, "kafka-server-start", file);
         if (!fails)
         {
-            await Wait.UntilAsync(() => Directory.GetFiles(_folder, ".log-dirs-*").Length > 0);
+            // A node opens its port as the last step of its startup.
+            await Wait.UntilAsync(() => Record.Exception(() => new TcpClient("127.0.0.1", port).Dispose()) is null);
             await TerminateAsync();
         }
 

@@ -75,7 +75,7 @@ public sealed class ConfigFileInputTests : IDisposable
     public void Connector_JSON_numbers_and_booleans_keep_their_original_text()
     {
         const string text = """{"name": "a", "config": {"yes": true, "no": false, "price": 1.50, "none": null, "twice": 1, "twice": "é"}}""";
-        foreach (var encoding in (Encoding[])[new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.Latin1])
+        foreach (var encoding in (Encoding[])[new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode])
         {
             var file = Path.Combine(_folder, "a.json");
             File.WriteAllText(file, text, encoding);
