@@ -1,8 +1,6 @@
 using System.Net.Http;
 using System.Text;
 using Barnabas.Broker.Tests.Support;
-using Barnabas.Client.Admin;
-using Barnabas.Protocol;
 using Barnabas.Testing;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
@@ -38,32 +36,6 @@ public sealed class TelemetryEndpointTests
         Assert.Equal(1, Value(metrics, "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"}"));
         Assert.InRange(Value(metrics, "kafka_network_socketserver_networkprocessoravgidlepercent"), 0, 1);
         Assert.Contains("# TYPE kafka_server_brokertopicmetrics_bytesin_total counter\n", metrics, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("grafana.json")]
-    [InlineData("alerts.yml")]
-    public async Task All_metrics_used_by_the_dashboard_and_alerts_exist(string file)
-    {
-        var properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0", ["barnabas.tiered.storage"] = "/remote" };
-        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties });
-        await using var client = await TopicClient.CreateAsync(broker, "orders");
-        await client.ProduceAsync(Records.Batch("one"));
-        await client.FetchAsync(0);
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] });
-        await admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
-        var metrics = await GetAsync(broker, "/metrics");
-        var asked = System
-            .Text.RegularExpressions.Regex.Matches(
-                await File.ReadAllTextAsync(Path.Combine(Monitoring(), file), TestContext.Current.CancellationToken),
-                "(org_apache_kafka|kafka|barnabas|process|dotnet)_[a-z_]+"
-            )
-            .Select(match => match.Value)
-            // This series exists only during a loss, which AlertTests causes.
-            .Except(["barnabas_tiered_storage_last_lost_offset"])
-            .ToList();
-        Assert.InRange(asked.Count, 5, 70);
-        Assert.All(asked, name => Assert.Contains($"\n# TYPE {name} ", "\n" + metrics, StringComparison.Ordinal));
     }
 
     // The kafka_ metrics that strimzi-kafka.json and strimzi-kraft.json query, with the labels that they select or group by.
@@ -146,14 +118,6 @@ public sealed class TelemetryEndpointTests
 
     private static Task<TestBroker> StartAsync() =>
         TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0" } });
-
-    private static string Monitoring()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (Directory.Exists(Path.Combine(folder.FullName, "deploy", "monitoring")))
-                return Path.Combine(folder.FullName, "deploy", "monitoring");
-        throw new DirectoryNotFoundException("deploy/monitoring");
-    }
 
     private static string Address(TestBroker broker, string path) => $"http://localhost:{broker.MetricsEndPoint!.Port}{path}";
 

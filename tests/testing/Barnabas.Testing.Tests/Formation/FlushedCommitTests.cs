@@ -143,6 +143,9 @@ public sealed class FlushedCommitTests
                 await AlterAsync(admin, new(ConfigResourceType.Topic, topic), "flush.messages", "1");
         });
         Produce();
+        // Recovery flushes the logs, so that a power failure can only lose what the test commits.
+        _host.Kill();
+        _world.Serve(_host);
 
         static async Task AlterAsync(AdminClient admin, ConfigResource resource, string key, string value)
         {
