@@ -67,7 +67,13 @@ public sealed class FlushedCommitTests
         // After each restart, a new record must be the first to be delivered.
         AssertSurvival(
             setting,
-            _ => Consume(accepts: true),
+            _ =>
+            {
+                // Recovery flushes the logs, so that the power failure cannot lose the initial state of the share partition.
+                _host.Kill();
+                _world.Serve(_host);
+                Consume(accepts: true);
+            },
             () =>
             {
                 Produce();
@@ -143,9 +149,6 @@ public sealed class FlushedCommitTests
                 await AlterAsync(admin, new(ConfigResourceType.Topic, topic), "flush.messages", "1");
         });
         Produce();
-        // Recovery flushes the logs, so that a power failure can only lose what the test commits.
-        _host.Kill();
-        _world.Serve(_host);
 
         static async Task AlterAsync(AdminClient admin, ConfigResource resource, string key, string value)
         {
