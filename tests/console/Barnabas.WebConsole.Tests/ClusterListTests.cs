@@ -14,7 +14,7 @@ public sealed class ClusterListTests
 
     [Theory]
     [InlineData("", "No cluster is configured")]
-    [InlineData(First + "bootstrap.servers=a:9092", "bootstrap.servers is not a setting")]
+    [InlineData(First + "bootstrap.servers=a:9092", "bootstrap.servers is unknown")]
     [InlineData(First + "login.user=ops", "Set both login.user and login.password")]
     [InlineData(First + "clusters.0.read.only=yes", "must be true or false")]
     [InlineData(First + "clusters.0.readonly=true", "Did you mean clusters.0.read.only")]
