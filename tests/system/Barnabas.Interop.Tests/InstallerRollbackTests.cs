@@ -166,12 +166,12 @@ public sealed class InstallerRollbackTests
             dpkg -i $packages/barnabas_*_amd64.deb > installed
             mkdir -p /run/systemd/system
             ln -s /bin/true /usr/local/bin/systemctl; ln -s /bin/echo /usr/local/bin/deb-systemd-invoke
-            upgrade() { sh ../deploy/debian/postinst configure 0.0.1 2>&1 | grep -oE '^restart|NOT restarted'; }
+            upgrade() { sh ../deploy/debian/postinst configure 0.0.1 2>&1 | grep -oE '^restart barnabas(-connect)?\.service|NOT restarted'; }
             upgrade
             echo num.partitions=many >> /etc/barnabas/server.properties
             upgrade
             """
         );
-        Assert.Equal("restart\nNOT restarted\n", output);
+        Assert.Equal("restart barnabas-connect.service\nrestart barnabas.service\nrestart barnabas-connect.service\nNOT restarted\n", output);
     }
 }
