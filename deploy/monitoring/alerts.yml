@@ -208,20 +208,15 @@ groups:
         expr: max by (job, consumergroup, topic, partition) (kafka_consumergroup_current_offset)
       - record: partition:kafka_consumergroup_lag:max
         expr: max by (job, consumergroup, topic, partition) (kafka_consumergroup_lag{consumergroup!~"(console|perf)-consumer-[0-9]+"})
-      # A lag of 1 can be a transaction marker, which some clients never commit. A sink that buffers records commits them when it closes a file.
       # A group counts as abandoned after a day without members and commits.
+      - record: partition:kafka_consumergroup_current_offset:abandoned
+        expr: partition:kafka_consumergroup_current_offset:max == partition:kafka_consumergroup_current_offset:max offset 1d unless on (job, consumergroup) max_over_time(kafka_consumergroup_members[1d]) > 0
+      # A lag of 1 can be a transaction marker, which some clients never commit.
+      - record: partition:kafka_consumergroup_lag:stalled
+        expr: partition:kafka_consumergroup_lag:max and partition:kafka_consumergroup_lag:max offset 10m > 1 and partition:kafka_consumergroup_current_offset:max == partition:kafka_consumergroup_current_offset:max offset 10m
+      # A sink that buffers records commits them when it closes a file.
       - alert: KafkaConsumerStalled
-        expr: |
-          sum by (job, consumergroup, topic) (
-            partition:kafka_consumergroup_lag:max
-            and partition:kafka_consumergroup_lag:max offset 10m > 1
-            and partition:kafka_consumergroup_current_offset:max == partition:kafka_consumergroup_current_offset:max offset 10m
-            unless (
-              partition:kafka_consumergroup_current_offset:max == partition:kafka_consumergroup_current_offset:max offset 1d
-              unless on (job, consumergroup) max_over_time(kafka_consumergroup_members[1d]) > 0
-            )
-          )
-          unless on (consumergroup) label_replace(kafka_connect_plugins_task_records_buffered > 0, "consumergroup", "connect-$1", "connector", "(.+)")
+        expr: sum by (job, consumergroup, topic) (partition:kafka_consumergroup_lag:stalled unless partition:kafka_consumergroup_current_offset:abandoned) unless on (consumergroup) label_replace(kafka_connect_plugins_task_records_buffered > 0, "consumergroup", "connect-$1", "connector", "(.+)")
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -229,12 +224,7 @@ groups:
           description: "Run barnabas explain group {{ $labels.consumergroup }}. Restart the consumer, or delete the offsets if it no longer needs the topic."
       # The group advances, but has not reached the end offset of 15 minutes ago, and its lag has grown since.
       - alert: KafkaConsumerFallingBehind
-        expr: |
-          sum by (job, consumergroup, topic) (
-            partition:kafka_consumergroup_lag:max > partition:kafka_consumergroup_lag:max offset 15m
-            and (partition:kafka_consumergroup_current_offset:max - partition:kafka_consumergroup_current_offset:max offset 15m > 0)
-              < partition:kafka_consumergroup_lag:max offset 15m
-          )
+        expr: sum by (job, consumergroup, topic) (partition:kafka_consumergroup_lag:max > partition:kafka_consumergroup_lag:max offset 15m and (partition:kafka_consumergroup_current_offset:max - partition:kafka_consumergroup_current_offset:max offset 15m > 0) < partition:kafka_consumergroup_lag:max offset 15m)
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -251,12 +241,7 @@ groups:
     rules:
       # The second condition detects a wait that retries or restarts interrupt. It excludes a slow task, which has short waits but delivers records.
       - alert: KafkaConnectorWaiting
-        expr: |
-          group by (job, connector) (kafka_connect_worker_connector_waiting_seconds > 60)
-          or (
-            group by (job, connector) (avg_over_time(kafka_connect_worker_connector_waiting_task_count[5m]) > 0.5)
-            unless on (job, connector) increase(kafka_connect_plugins_task_records_total{outcome="delivered"}[5m]) > 0
-          )
+        expr: group by (job, connector) (kafka_connect_worker_connector_waiting_seconds > 60) or (group by (job, connector) (avg_over_time(kafka_connect_worker_connector_waiting_task_count[5m]) > 0.5) unless on (job, connector) increase(kafka_connect_plugins_task_records_total{outcome="delivered"}[5m]) > 0)
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -264,10 +249,7 @@ groups:
           description: "Run barnabas explain connector {{ $labels.connector }}, and restore what it waits for. It then resumes automatically."
       # An automatic restart clears the failed state briefly.
       - alert: KafkaConnectorFailed
-        expr: |
-          group by (job, connector) (
-            max_over_time(kafka_connect_worker_connector_failed_task_count[3m]) > 0 or max_over_time(kafka_connect_worker_connector_failed[3m]) > 0
-          )
+        expr: group by (job, connector) (max_over_time(kafka_connect_worker_connector_failed_task_count[3m]) > 0 or max_over_time(kafka_connect_worker_connector_failed[3m]) > 0)
         for: 4m
         labels: { severity: critical }
         annotations:
@@ -316,11 +298,7 @@ groups:
           summary: "The job {{ $labels.job }} has no worker left, so its connectors are stopped or unmonitored"
           description: "Start a worker, and check that Prometheus scrapes its barnabas.metrics.listener."
       - alert: KafkaMirrorFlowStopped
-        expr: |
-          group by (job, flow) (
-            max_over_time(barnabas_mirror_flow_failed[3m]) > 0 or barnabas_mirror_flow_blocked > 0 or barnabas_mirror_flow_unassigned > 0
-            or (barnabas_mirror_flow_started == 0 and barnabas_mirror_flow_enabled == 1)
-          )
+        expr: group by (job, flow) (max_over_time(barnabas_mirror_flow_failed[3m]) > 0 or barnabas_mirror_flow_blocked > 0 or barnabas_mirror_flow_unassigned > 0 or (barnabas_mirror_flow_started == 0 and barnabas_mirror_flow_enabled == 1))
         for: 5m
         labels: { severity: critical }
         annotations:
