@@ -63,7 +63,8 @@ internal sealed class ExplainVerb : MaintenanceVerb
 
         async Task<DiagnosisSnapshot> ReadConnectorAsync()
         {
-            var (url, tls) = Connection.ConnectOf(call, _connect, context.Time) ?? (new Uri(ConnectionOptions.DefaultConnectUrl), null);
+            var named = Connection.ConnectOf(call, _connect, context.Time);
+            var (url, tls) = named ?? (new Uri(ConnectionOptions.DefaultConnectUrl), null);
             using var worker = new ConnectorReader(url, tls, RequestTimeout);
             var isOther = false;
             try
@@ -78,6 +79,8 @@ internal sealed class ExplainVerb : MaintenanceVerb
                 {
                     failures = [new("the cluster", error.ErrorCode, error.Message)];
                 }
+                if (isOther && named is null)
+                    throw new VerbException($"The worker at {ConnectionOptions.DefaultConnectUrl} belongs to another Kafka cluster. {WorkerAdvice.For(null)}");
                 var read = await reader.ReadConnectorAsync(name, ReadStateAsync, window, context.Stop);
                 return read with { Failures = [.. read.Failures.UnionBy(failures, failure => failure.Part)] };
             }
