@@ -122,9 +122,11 @@ public static partial class SecretText
     private static partial Regex DescriptiveSuffix();
 
     // Passwords are often not percent-encoded, so one extends to the last @. The lookahead skips host:port/path?user=name@domain.
+    // The webhooks of Slack, Discord, Teams and Telegram have their secret in the path.
     [GeneratedRegex(
         @"://[^\s/:?;]*:(?!\d+[/?;,][^@\r\n]*=)(?<secret>((?!://)\S)+|(?!\d)((?!://)[^\r\n])+)@|://(?<secret>[^\s/:?;@]+)@(?![^\s/@]*@)"
-            + @"|\bjdbc:oracle:\w+:[^\s/@]+/(?<secret>""[^""]*""|\S+)@",
+            + @"|\bjdbc:oracle:\w+:[^\s/@]+/(?<secret>""[^""]*""|\S+)@"
+            + @"|(/services/T\w+/B\w+/|/api/webhooks/\d+/|/IncomingWebhook/|/bot\d+:)(?<secret>[\w-]+)",
         Options,
         TimeoutMs
     )]
