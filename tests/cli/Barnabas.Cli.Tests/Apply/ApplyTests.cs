@@ -144,6 +144,39 @@ public sealed class ApplyTests(TestPlatform platform) : IClassFixture<TestPlatfo
         Assert.Equal((0, "+ topic repair\nConnector repaired is RUNNING, with 1 task.\nApplied 1 change.\n"), (run.Status, run.Out));
     }
 
+    [Theory]
+    [InlineData("-renamed", "", true)]
+    [InlineData("-renamed", ", tasks.max: 2", true)]
+    [InlineData("-second", ", file: /dev/null", false)]
+    [InlineData("", ", consumer.override.group.id: other", true)]
+    [InlineData("", ", consumer.override.group.id: connect-NAME", false)]
+    public async Task A_connector_that_would_start_again_needs_the_option(string suffix, string setting, bool isIrreversible)
+    {
+        var name = $"c{Guid.NewGuid():N}";
+        Assert.Equal(0, (await platform.ApplyAsync(YamlOf(name, ""))).Status);
+
+        var run = await platform.ApplyAsync(YamlOf(name + suffix, setting.Replace("NAME", name, StringComparison.Ordinal)), "--dry-run");
+
+        Assert.Equal((2, isIrreversible), (run.Status, run.Out.Contains("--allow-irreversible", StringComparison.Ordinal)));
+
+        string YamlOf(string key, string more) =>
+            $"connectors: {{{key}: {{state: stopped, config: {{connector.class: FileStreamSink, topics: {name}{more}}}}}}}";
+    }
+
+    [Fact]
+    public async Task A_salt_in_a_key_is_not_exported()
+    {
+        const string Config = "connector.class: FileStreamSink, topics: salted, column.mask.hash.SHA-256.with.salt.pepper: a.b.c";
+        Assert.Equal(0, (await platform.ApplyAsync($"connectors: {{salted: {{state: stopped, config: {{{Config}}}}}}}")).Status);
+        using var directory = new TestDirectory();
+
+        var run = await platform.RunAsync("export", directory, "--allow-incomplete");
+        using var deleted = await platform.Http.DeleteAsync(new Uri($"{platform.WorkerUrl}/connectors/salted"));
+
+        Assert.Contains("The connector salted has a secret salt", run.Error);
+        Assert.All(directory.Files.Values.Append(run.Error), text => Assert.DoesNotContain("pepper", text));
+    }
+
     [Fact]
     public async Task A_query_on_an_empty_topic_is_not_blocked()
     {
@@ -165,6 +198,10 @@ public sealed class ApplyTests(TestPlatform platform) : IClassFixture<TestPlatfo
         Assert.Equal((0, 1), (revoked.Status, granted.Status));
         Assert.StartsWith("Warning: a.yaml:1: acls: The cluster keeps the ACL 'allow User:k Write on topic k'", revoked.Error);
         Assert.Contains("This grant has no effect. The cluster keeps the ACL 'deny User:k Delete on topic k'", granted.Error);
+        Assert.Contains(
+            "keeps the ACL 'allow User:k Read on topic k'",
+            (await platform.ApplyAsync("acls: [{principal: User:m, allow: Read, topic: k}]")).Error
+        );
     }
 
     [Fact]

@@ -147,6 +147,10 @@ public sealed class ExportPropertyTests
             },
         ];
         await RegisterAsync("whole", "PROTOBUF", "syntax = \"proto3\"; import \"p.proto\"; message Whole { Part part = 1; }", references);
+        await RegisterAsync(":.near:" + part, "PROTOBUF", "syntax = \"proto3\"; message Near {}");
+        await RegisterAsync(":.near:a", "PROTOBUF", "syntax = \"proto3\"; import \"p.proto\"; message A { Near near = 1; }", references.DeepClone().AsArray());
+        await RegisterAsync("gone", "AVRO", "\"bytes\"");
+        await SendAsync(HttpMethod.Delete, $"{registry}/subjects/gone", null);
         foreach (var subject in (string[])[NameOf(random), ":.other:" + NameOf(random)])
         {
             foreach (var type in ((string[])["int", "string", "long"]).OrderBy(_ => random.Next()))
@@ -166,6 +170,8 @@ public sealed class ExportPropertyTests
                 ["note"] = TextOf(random),
                 ["db.password"] = Secret,
                 ["db.url"] = Pick($"jdbc:x://h/db?user=a&password={Secret}&ssl=true", $"mongodb://a:{Secret}@h/db"),
+                ["chat.url"] = $"https://h/services/T01/B02/{Secret}",
+                ["bot.url"] = Pick($"https://h/api/webhooks/12/{Secret}", $"https://h/bot12:{Secret}/sendMessage"),
                 ["db.sasl.jaas.config"] = $"M required user_a=\"{Secret}\";",
             };
             var request = new JsonObject
@@ -214,7 +220,7 @@ public sealed class ExportPropertyTests
         var topics = (await admin.ListTopicsAsync()).Select(topic => topic.Name).ToList();
         var configs = await admin.DescribeConfigsAsync(topics.ConvertAll(name => new ConfigResource(ConfigResourceType.Topic, name)));
         var connectors = JsonNode.Parse(await platform.Http.GetStringAsync(new Uri($"{platform.WorkerUrl}/connectors?expand=info&expand=status")))!.AsObject();
-        var schemas = JsonNode.Parse(await platform.Http.GetStringAsync(new Uri($"{platform.RegistryUrl}/schemas?subjectPrefix=:*:")))!.AsArray();
+        var schemas = JsonNode.Parse(await platform.Http.GetStringAsync(new Uri($"{platform.RegistryUrl}/schemas?subjectPrefix=:*:&deleted=true")))!.AsArray();
         List<string> facts =
         [
             .. (await admin.DescribeTopicsAsync(topics)).Select(topic => $"{topic.Key} {topic.Value.Value.Partitions.Count}"),

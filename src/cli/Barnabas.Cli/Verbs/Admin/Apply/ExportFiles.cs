@@ -21,7 +21,7 @@ internal static partial class ExportFiles
     /// <summary>Returns the text of each file that has resources. The topics are always included.</summary>
     public static Dictionary<string, string> Render(ClusterSnapshot cluster)
     {
-        var subjects = Sorted(cluster.Subjects).Where(pair => pair.Value.Versions.Exists(version => !version.IsDeleted)).ToList();
+        var subjects = Sorted(cluster.Subjects).Where(pair => pair.Value.Versions.Count > 0).ToList();
         var variables = Variables(cluster).Select(name => $"#   {name}\n").ToList();
         YamlMappingNode[] documents =
         [
@@ -91,13 +91,14 @@ internal static partial class ExportFiles
         Map([
             .. Sorted(subject.Settings).Select(pair => (pair.Key, Text(pair.Value))),
             ("mode", Text(subject.Mode)),
-            ("versions", List(subject.Versions.Where(version => !version.IsDeleted).Select(ToYaml))),
+            ("versions", List(subject.Versions.Select(ToYaml))),
         ]);
 
     private static YamlMappingNode ToYaml(StoredSchema version) =>
         Map(
             ("version", Text($"{version.Version}")),
             ("id", Text($"{version.Id}")),
+            ("deleted", Text(version.IsDeleted ? "true" : null)),
             ("type", Text(version.Schema.Type.ToString().ToUpperInvariant())),
             (
                 "references",

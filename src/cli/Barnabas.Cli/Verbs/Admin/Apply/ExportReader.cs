@@ -46,6 +46,12 @@ internal sealed partial class ExportReader(ClusterClients cluster)
                 HasReadConnect = true;
             });
         }
+        // A key cannot be a variable, and the connector would publish the columns unmasked without it.
+        foreach (var (name, _) in Snapshot.Connectors.Where(pair => pair.Value.Secrets.Config.Keys.Any(SaltedKey().IsMatch)).ToList())
+        {
+            Snapshot.Connectors.Remove(name);
+            Snapshot.Errors.Add(Gap($"The connector {name} has a secret salt in the name of a column.mask.hash setting, so it cannot be exported."));
+        }
     }
 
     private static Problem Gap(string message) => new(null, message);
@@ -115,4 +121,7 @@ internal sealed partial class ExportReader(ClusterClients cluster)
 
     [GeneratedRegex(@"-(changelog|repartition|subscription-(registration|response)-topic|\d{10}-topic)\z")]
     private static partial Regex StreamsSuffix();
+
+    [GeneratedRegex(@"\Acolumn\.mask\.hash\..*\.with\.salt\.")]
+    private static partial Regex SaltedKey();
 }

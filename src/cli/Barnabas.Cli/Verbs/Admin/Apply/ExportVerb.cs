@@ -55,9 +55,7 @@ internal sealed class ExportVerb : DirectoryVerb
             ApplyReport.Count(snapshot.Topics.Count, "topic"),
             ApplyReport.Count(snapshot.Acls.Count, "ACL"),
             ApplyReport.Count(snapshot.Quotas.Count, "quota"),
-            .. reader.HasReadRegistry
-                ? (string[])[ApplyReport.Count(snapshot.Subjects.Values.Sum(one => one.Versions.Count(version => !version.IsDeleted)), "schema")]
-                : [],
+            .. reader.HasReadRegistry ? (string[])[ApplyReport.Count(snapshot.Subjects.Values.Sum(one => one.Versions.Count), "schema")] : [],
             .. reader.HasReadConnect ? (string[])[ApplyReport.Count(snapshot.Connectors.Count, "connector")] : [],
         ];
         context.Out.WriteLine($"Exported {string.Join(", ", counts)} to {directory}.");

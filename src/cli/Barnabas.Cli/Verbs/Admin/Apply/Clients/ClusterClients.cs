@@ -71,10 +71,14 @@ internal sealed class ClusterClients : IAsyncDisposable
         var cluster = await ReadKafkaAsync(wanted);
         if (wanted.Subjects.Count > 0)
         {
-            var references = wanted.Subjects.Values.SelectMany(subject => subject.Versions).SelectMany(version => version.Schema.References);
+            var references =
+                from subject in wanted.Subjects
+                from version in subject.Value.Versions
+                from reference in version.Schema.References
+                select StoredSubject.TargetOf(subject.Key, reference);
             await ReadRegistryAsync(cluster, async () =>
             {
-                await Registry.ReadAsync(wanted.Subjects.Keys.Concat(references.Select(reference => reference.Subject)), cluster);
+                await Registry.ReadAsync(wanted.Subjects.Keys.Concat(references), cluster);
                 await Registry.ReadIdsAsync(wanted, cluster);
             });
         }
@@ -85,6 +89,7 @@ internal sealed class ClusterClients : IAsyncDisposable
                 await Connect.ReadAsync(wanted.Connectors.Keys, cluster);
                 foreach (var (name, connector) in wanted.Connectors)
                     cluster.DefinedSecrets[name] = await Connect.SecretsOfAsync(connector.Values);
+                await Connect.ReadOmittedAsync(wanted, cluster);
             });
         }
         return cluster;

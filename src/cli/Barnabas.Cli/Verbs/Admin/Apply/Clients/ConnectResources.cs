@@ -45,6 +45,20 @@ internal sealed class ConnectResources(ConnectWorker worker, string address, Tim
         }
     }
 
+    /// <summary>Reads the connectors that a new one could be a renamed copy of. The snapshot must already have the defined connectors.</summary>
+    public async Task ReadOmittedAsync(Definitions wanted, ClusterSnapshot snapshot)
+    {
+        var created = wanted.Connectors.Where(pair => !snapshot.Connectors.ContainsKey(pair.Key));
+        var classes = created.Select(pair => pair.Value.Config[ConnectorDefinition.ClassKey].Value).ToHashSet();
+        if (classes.Count == 0)
+            return;
+        foreach (var name in (await ListAsync()).Except(wanted.Connectors.Keys))
+        {
+            if (await FindAsync(["connectors", name, "config"]) is JsonObject config && classes.Contains($"{config[ConnectorDefinition.ClassKey]}"))
+                snapshot.OmittedConnectors[name] = await SecretsOfAsync(ConnectJson.ToConfig(config));
+        }
+    }
+
     public Task<ConnectorSecrets> SecretsOfAsync(IReadOnlyDictionary<string, string> config) => GuardAsync(() => worker.SecretsOfAsync(config, stop));
 
     /// <summary>Reads a status, whose errors are not masked.</summary>

@@ -18,7 +18,9 @@ internal sealed class RegistryResources(SchemaRegistryClient client, Cancellatio
     public async Task<string?> ReadClusterIdAsync() =>
         Member(Member(Member(await FindAsync("/v1/metadata/id"), "scope"), "clusters"), "kafka-cluster")?.ToString();
 
-    public Task<IReadOnlyList<string>> ListAsync() => client.GetSubjectsAsync(stop);
+    /// <summary>Lists the subjects, including the soft-deleted ones, whose IDs records may still carry.</summary>
+    public async Task<List<string>> ListAsync() =>
+        Items(await client.SendAsync(HttpMethod.Get, "/subjects?deleted=true", null, "list the subjects", stop)).ConvertAll(name => $"{name}");
 
     /// <summary>Whether the user may read a subject that no permission names, and so all subjects.</summary>
     public async Task<bool> MayReadAsync(string subject)
@@ -44,8 +46,12 @@ internal sealed class RegistryResources(SchemaRegistryClient client, Cancellatio
                 foreach (var (name, subject) in batch.Zip(await Task.WhenAll(batch.Select(ReadSubjectAsync))))
                     snapshot.Subjects[name] = subject;
             }
-            var references = pending.SelectMany(name => snapshot.Subjects[name].Versions).SelectMany(version => version.Schema.References);
-            pending = [.. references.Select(reference => reference.Subject).Except(snapshot.Subjects.Keys)];
+            var references =
+                from name in pending
+                from version in snapshot.Subjects[name].Versions
+                from reference in version.Schema.References
+                select StoredSubject.TargetOf(name, reference);
+            pending = [.. references.Except(snapshot.Subjects.Keys)];
         }
     }
 
@@ -120,7 +126,7 @@ internal sealed class RegistryResources(SchemaRegistryClient client, Cancellatio
                 if (await FindAsync($"/subjects{suffix}/versions/{number}?deleted=true") is not { } version)
                     continue;
                 versions.Add(new(number, version.GetProperty("id").GetInt32(), ToSchema(version), IsDeleted: !live.Contains(number)));
-                unsupported.AddRange(UnsupportedFields.Where(field => live.Contains(number) && Member(version, field) is not null));
+                unsupported.AddRange(UnsupportedFields.Where(field => Member(version, field) is not null));
             }
         }
         return new(settings, Member(await FindAsync("/mode" + suffix), "mode")?.ToString(), versions) { Unsupported = [.. unsupported.Distinct()] };

@@ -99,8 +99,8 @@ internal sealed record SubjectDefinition(Place Place, Dictionary<string, Located
     public static IReadOnlyList<string> SettingKeys { get; } = [Compatibility, "compatibilityPolicy", "compatibilityGroup", "normalize", "validateNewSchemas"];
 }
 
-/// <summary>A schema. The registry assigns the version number and the ID if they are null.</summary>
-internal sealed record VersionDefinition(Place Place, SchemaDefinition Schema, int? Version, int? Id);
+/// <summary>A schema. The registry assigns the version number and the ID if they are null. A deleted schema has both.</summary>
+internal sealed record VersionDefinition(Place Place, SchemaDefinition Schema, int? Version, int? Id, bool IsDeleted);
 
 /// <summary>A connector. Its states are RUNNING, PAUSED or STOPPED; a null <see cref="State"/> leaves that of an existing connector unchanged.</summary>
 internal sealed record ConnectorDefinition(Place Place, Dictionary<string, Located<string>> Config, string? State, string InitialState) : Definition(Place)

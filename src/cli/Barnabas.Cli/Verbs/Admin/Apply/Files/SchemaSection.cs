@@ -5,7 +5,7 @@ namespace Barnabas.Cli.Verbs.Admin.Apply.Files;
 /// <summary>Reads subjects and the settings of the registry.</summary>
 internal static class SchemaSection
 {
-    private static readonly string[] VersionKeys = ["file", "schema", "type", "references", "version", "id"];
+    private static readonly string[] VersionKeys = ["file", "schema", "type", "references", "version", "id", "deleted"];
     private static readonly string[] Levels = ["NONE", "BACKWARD", "FORWARD", "FULL", "BACKWARD_TRANSITIVE", "FORWARD_TRANSITIVE", "FULL_TRANSITIVE"];
 
     public static SubjectDefinition ReadRegistry(YamlValue registry) => Read(registry.Allowing([.. SubjectDefinition.SettingKeys, "mode"]), []);
@@ -59,11 +59,15 @@ internal static class SchemaSection
             let reference = item.Allowing("name", "subject", "version")
             select new SchemaReference(reference.Required("name").Name, reference.Required("subject").Name, reference.Required("version").ToInt(1).Value),
         ];
+        var isDeleted = version["deleted"]?.OneOf("true", "false") == "true";
+        if (isDeleted && (version["version"] is null || version["id"] is null))
+            throw version.Place.Error("A deleted version needs the keys version and id.");
         return new(
             (file ?? inline)!.Place,
             new(text, Enum.Parse<SchemaType>(type, ignoreCase: true)) { References = references },
             version["version"]?.ToInt(1).Value,
-            version["id"]?.ToInt(0).Value
+            version["id"]?.ToInt(0).Value,
+            isDeleted
         );
     }
 }

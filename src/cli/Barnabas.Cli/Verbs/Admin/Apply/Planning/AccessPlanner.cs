@@ -47,15 +47,23 @@ internal static class AccessPlanner
     private static void ReportKeptAcls(Plan plan, Definitions wanted, ClusterSnapshot cluster)
     {
         var places = wanted.Acls.DistinctBy(pair => pair.Key.Principal).ToDictionary(pair => pair.Key.Principal, pair => pair.Value);
-        var kept = cluster.Acls.Where(acl => places.ContainsKey(acl.Principal) && !wanted.Acls.ContainsKey(acl));
+        var resources = wanted.Acls.DistinctBy(pair => ResourceOf(pair.Key)).ToDictionary(pair => ResourceOf(pair.Key), pair => pair.Value);
+        var kept = cluster.Acls.Where(acl => PlaceOf(acl) is not null && !wanted.Acls.ContainsKey(acl));
         foreach (var acl in kept.OrderBy(Describe, StringComparer.Ordinal))
         {
             var message = $"The cluster keeps the ACL '{Describe(acl)}', which the files omit. Remove it with kafka-acls.sh, or add it to the files.";
             if (wanted.Acls.TryGetValue(acl with { PermissionType = AclPermissionType.Allow }, out var grant))
                 plan.Errors.Add(new(grant, $"This grant has no effect. {message}"));
             else
-                plan.Warnings.Add(new(places[acl.Principal], message));
+                plan.Warnings.Add(new(PlaceOf(acl), message));
         }
+
+        Place? PlaceOf(AclBinding acl) =>
+            places.GetValueOrDefault(acl.Principal)
+            ?? resources.GetValueOrDefault(ResourceOf(acl))
+            ?? (acl.ResourceType == ResourceType.Topic ? wanted.Topics.GetValueOrDefault(acl.ResourceName)?.Place : null);
+
+        static (ResourceType, string, PatternType) ResourceOf(AclBinding acl) => (acl.ResourceType, acl.ResourceName, acl.PatternType);
     }
 
     private static string Describe(AclBinding acl) =>

@@ -24,6 +24,9 @@ internal sealed class ClusterSnapshot
 
     public Dictionary<string, StoredConnector> Connectors { get; } = [];
 
+    /// <summary>The configurations of the connectors that the definitions omit, if a new connector has their class.</summary>
+    public Dictionary<string, ConnectorSecrets> OmittedConnectors { get; } = [];
+
     /// <summary>The secrets of each connector in the definitions, according to the worker's plugins.</summary>
     public Dictionary<string, ConnectorSecrets> DefinedSecrets { get; } = [];
 
@@ -50,6 +53,15 @@ internal sealed record StoredSubject(Dictionary<string, string> Settings, string
 
     /// <summary>Returns the prefix of a subject's context, in which IDs are unique. It is empty for the default context.</summary>
     public static string ContextOf(string subject) => subject.StartsWith(":.", StringComparison.Ordinal) ? subject[..(subject.IndexOf(':', 1) + 1)] : "";
+
+    /// <summary>Returns the subject that a schema of <paramref name="referrer"/> refers to. A name without a context is in the referrer's context.</summary>
+    public static string TargetOf(string referrer, SchemaReference reference) =>
+        ContextOf(reference.Subject) switch
+        {
+            "" => ContextOf(referrer) + reference.Subject,
+            ":.:" => reference.Subject[":.:".Length..],
+            _ => reference.Subject,
+        };
 }
 
 /// <summary>A version of a subject. The ID is null if the registry has yet to assign it.</summary>

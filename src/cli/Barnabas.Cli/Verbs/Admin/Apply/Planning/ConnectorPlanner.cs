@@ -1,10 +1,13 @@
 using Barnabas.Cli.Verbs.Admin.Apply.Files;
+using Barnabas.WebConsole.Connecting;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Planning;
 
 /// <summary>Plans the changes of connectors. As in Connect's REST API, a configuration is replaced as a whole.</summary>
 internal static class ConnectorPlanner
 {
+    private const string GroupKey = "consumer.override.group.id";
+
     public static void Add(Plan plan, Definitions wanted, ClusterSnapshot cluster)
     {
         foreach (var (name, connector) in wanted.Connectors)
@@ -17,21 +20,35 @@ internal static class ConnectorPlanner
             }
             Difference[] state = connector.InitialState == ConnectorDefinition.Running ? [] : [new("state", null, connector.InitialState, connector.Place)];
             var settings = connector.Config.Keys.Where(key => key != "name").Select(key => Compare(key, change, null));
-            plan.Changes.Add(change with { IsCreation = true, Differences = [.. state, .. settings] });
+            plan.Changes.Add(change with { IsCreation = true, Differences = [.. FindOriginals(change, cluster), .. state, .. settings] });
         }
     }
+
+    // Offsets belong to a connector's name, so a renamed connector starts again, while the old one keeps running.
+    private static IEnumerable<Difference> FindOriginals(ConfigureConnector change, ClusterSnapshot cluster) =>
+        from other in cluster.OmittedConnectors
+        where ChangedKeys(other.Value, change.Secrets).TrueForAll(key => IsTuning(key) || IsSameSecret(other.Key, other.Value, change.Secrets, key))
+        select new Difference("name", null, change.Name, change.Place)
+        {
+            Risk = $"repeats the records of the connector {other.Key}, which has the same settings, keeps its offsets and is not deleted",
+        };
+
+    private static bool IsTuning(string key) => key == "tasks.max" || key.StartsWith("errors.", StringComparison.Ordinal);
+
+    private static List<string> ChangedKeys(ConnectorSecrets old, ConnectorSecrets wanted) =>
+        [.. wanted.Config.Keys.Union(old.Config.Keys).Where(key => key != "name" && old.Config.GetValueOrDefault(key) != wanted.Config.GetValueOrDefault(key))];
+
+    // An export is no drift from its source, and must not replace a working password by a variable that nothing sets.
+    private static bool IsSameSecret(string name, ConnectorSecrets old, ConnectorSecrets wanted, string key) =>
+        wanted.Config.TryGetValue(key, out var value)
+        && old.Config.TryGetValue(key, out var current)
+        && (SecretVariables.IsMasked(current) || SecretVariables.Replace(name, old, key) == value);
 
     private static void Update(Plan plan, ConfigureConnector change, StoredConnector stored)
     {
         var (name, connector, _) = change;
-        var (old, values) = (stored.Secrets.Config, change.Secrets.Config);
-        var keys = values.Keys.Union(old.Keys).Where(key => key != "name" && old.GetValueOrDefault(key) != values.GetValueOrDefault(key)).ToList();
-        // An export is no drift from its source, and must not replace a working password by a variable that nothing sets.
-        var secrets = keys.FindAll(key =>
-            values.TryGetValue(key, out var value)
-            && old.TryGetValue(key, out var current)
-            && (SecretVariables.IsMasked(current) || SecretVariables.Replace(name, stored.Secrets, key) == value)
-        );
+        var keys = ChangedKeys(stored.Secrets, change.Secrets);
+        var secrets = keys.FindAll(key => IsSameSecret(name, stored.Secrets, change.Secrets, key));
         var changes = new List<Change>();
         if (keys.Count > secrets.Count)
             changes.Add(change with { Differences = keys.ConvertAll(key => Compare(key, change, stored)) });
@@ -62,5 +79,13 @@ internal static class ConnectorPlanner
             stored?.Secrets.Config.GetValueOrDefault(key) is { } from ? stored.Secrets.MaskValue(key, from) : null,
             change.Secrets.Config.GetValueOrDefault(key) is { } to ? change.Secrets.MaskValue(key, to) : null,
             change.Definition.Config.GetValueOrDefault(key)?.Place ?? change.Place
-        );
+        )
+        {
+            Risk =
+                key == GroupKey && stored is not null && GroupOf(change.Name, stored.Secrets) != GroupOf(change.Name, change.Secrets)
+                    ? "resumes from the offsets of another group, and so repeats or skips records"
+                    : null,
+        };
+
+    private static string GroupOf(string name, ConnectorSecrets connector) => connector.Config.GetValueOrDefault(GroupKey) ?? $"connect-{name}";
 }

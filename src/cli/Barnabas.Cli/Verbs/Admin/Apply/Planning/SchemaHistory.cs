@@ -14,28 +14,29 @@ internal sealed class SchemaHistory(ClusterSnapshot cluster)
 
     public void Add(string subject, StoredSchema version) => _subjects[subject] = [.. _subjects[subject].Append(version).OrderBy(one => one.Version)];
 
-    public StoredSchema? Find(SchemaReference reference) => _subjects.GetValueOrDefault(reference.Subject)?.Find(one => one.Version == reference.Version);
+    public StoredSchema? Find(string referrer, SchemaReference reference) =>
+        _subjects.GetValueOrDefault(StoredSubject.TargetOf(referrer, reference))?.Find(one => one.Version == reference.Version);
 
     /// <summary>Whether two schemas differ only in their spelling, which a registry does not preserve.</summary>
-    public bool AreEqual(SchemaDefinition first, SchemaDefinition second) =>
+    public bool AreEqual(string subject, SchemaDefinition first, SchemaDefinition second) =>
         first.Type == second.Type
         && first.References.ToHashSet().SetEquals(second.References)
-        && (first.Text == second.Text || Normalize(first) == Normalize(second));
+        && (first.Text == second.Text || Normalize(subject, first) == Normalize(subject, second));
 
     /// <exception cref="InvalidSchemaException">The schema is malformed.</exception>
-    public ParsedSchema Parse(SchemaDefinition schema, bool validate)
+    public ParsedSchema Parse(string subject, SchemaDefinition schema, bool validate)
     {
         var (resolved, names) = (new List<ResolvedReference>(), new HashSet<string>());
-        Resolve(schema);
+        Resolve(subject, schema);
         return SchemaParser.Parse(schema.Type, schema.Text, resolved, validate);
 
-        void Resolve(SchemaDefinition referrer)
+        void Resolve(string owner, SchemaDefinition referrer)
         {
             foreach (var reference in referrer.References.Where(reference => names.Add(reference.Name)))
             {
                 SchemaParser.CheckReferenceLimits(names.Count, 0);
-                var target = Find(reference) ?? throw new InvalidSchemaException($"Version {reference.Version} of {reference.Subject} does not exist.");
-                Resolve(target.Schema);
+                var target = Find(owner, reference) ?? throw new InvalidSchemaException($"Version {reference.Version} of {reference.Subject} does not exist.");
+                Resolve(StoredSubject.TargetOf(owner, reference), target.Schema);
                 resolved.Add(new(reference.Name, target.Schema.Text));
             }
         }
@@ -43,7 +44,7 @@ internal sealed class SchemaHistory(ClusterSnapshot cluster)
 
     /// <summary>Describes the first violation of a compatibility level, or returns null.</summary>
     /// <exception cref="InvalidSchemaException">An earlier version is malformed.</exception>
-    public string? FindIncompatibility(ParsedSchema schema, List<StoredSchema> earlier, string level, bool isLenient)
+    public string? FindIncompatibility(string subject, ParsedSchema schema, List<StoredSchema> earlier, string level, bool isLenient)
     {
         if (level == "NONE")
             return null;
@@ -51,7 +52,7 @@ internal sealed class SchemaHistory(ClusterSnapshot cluster)
         {
             if (version.Schema.Type != schema.Type)
                 return $"The schema's type differs from that of version {version.Version}.";
-            var old = Parse(version.Schema, validate: false);
+            var old = Parse(subject, version.Schema, validate: false);
             var backward = level.StartsWith("FORWARD", StringComparison.Ordinal) ? [] : schema.CheckCanRead(old, isLenient);
             var forward = level.StartsWith("BACKWARD", StringComparison.Ordinal) ? [] : old.CheckCanRead(schema, isLenient);
             if (backward.Concat(forward).FirstOrDefault() is { } violation)
@@ -60,11 +61,11 @@ internal sealed class SchemaHistory(ClusterSnapshot cluster)
         return null;
     }
 
-    private string Normalize(SchemaDefinition schema)
+    private string Normalize(string subject, SchemaDefinition schema)
     {
         try
         {
-            return _normalized.TryGetValue(schema, out var known) ? known : _normalized[schema] = Parse(schema, validate: false).NormalizedText;
+            return _normalized.TryGetValue(schema, out var known) ? known : _normalized[schema] = Parse(subject, schema, validate: false).NormalizedText;
         }
         catch (InvalidSchemaException)
         {

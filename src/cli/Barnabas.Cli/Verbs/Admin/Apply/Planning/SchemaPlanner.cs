@@ -30,9 +30,9 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         var pending = subjects.ConvertAll(pair => (Name: pair.Key, Versions: new Queue<VersionDefinition>(pair.Value.Versions)));
         for (var hasProgress = true; hasProgress; )
             hasProgress = RegisterReady(pending, version => version.Id is not null) || RegisterReady(pending, _ => true);
-        foreach (var version in pending.Where(subject => subject.Versions.Count > 0).Select(subject => subject.Versions.Peek()))
+        foreach (var (name, version) in pending.Where(subject => subject.Versions.Count > 0).Select(subject => (subject.Name, subject.Versions.Peek())))
         {
-            var missing = version.Schema.References.First(reference => _history.Find(reference) is null);
+            var missing = version.Schema.References.First(reference => _history.Find(name, reference) is null);
             plan.Errors.Add(
                 new(version.Place, $"It refers to version {missing.Version} of {missing.Subject}, which neither exists nor can be registered first.")
             );
@@ -49,7 +49,7 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         var hasProgress = false;
         foreach (var (name, versions) in pending)
         {
-            while (versions.TryPeek(out var next) && isSelected(next) && next.Schema.References.All(reference => _history.Find(reference) is not null))
+            while (versions.TryPeek(out var next) && isSelected(next) && next.Schema.References.All(reference => _history.Find(name, reference) is not null))
             {
                 hasProgress = true;
                 Try(() => Register(name, versions.Dequeue(), isLast: versions.Count == 0));
@@ -89,16 +89,18 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
 
     private void Register(string name, VersionDefinition version, bool isLast)
     {
-        var (place, schema, number, id) = version;
+        var (place, schema, number, id, isDeleted) = version;
         var all = _history.Of(name);
         var live = all.FindAll(old => !old.IsDeleted);
-        if (live.FindLast(old => (number ?? old.Version) == old.Version && _history.AreEqual(old.Schema, schema)) is { } same)
+        if ((isDeleted ? all : live).FindLast(old => (number ?? old.Version) == old.Version && _history.AreEqual(name, old.Schema, schema)) is { } same)
         {
             if ((id ?? same.Id) != same.Id)
                 throw place.Error($"The schema is registered with the ID {same.Id}. Correct or remove the key id.");
             if (same.Id is not null && _appended.Contains(name))
                 throw place.Error($"This is version {same.Version}, so the new schema that is listed before it would follow it. List new schemas last.");
-            if (isLast && same.Version < live[^1].Version)
+            if (isDeleted && !same.IsDeleted)
+                plan.Warnings.Add(new(place, $"Version {number} is not deleted in the registry. Delete it there, or remove the key deleted."));
+            if (isLast && !isDeleted && same.Version < live[^1].Version)
                 plan.Warnings.Add(new(place, $"This is version {same.Version}, but the subject's latest version is {live[^1].Version}."));
             return;
         }
@@ -111,11 +113,11 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         if (
             id is { } own
             && !_byId.TryAdd((StoredSubject.ContextOf(name), own), schema)
-            && !_history.AreEqual(_byId[(StoredSubject.ContextOf(name), own)], schema)
+            && !_history.AreEqual(name, _byId[(StoredSubject.ContextOf(name), own)], schema)
         )
             throw place.Error($"The ID {id} belongs to another schema. Remove the key id to let the registry assign one.");
         RequireWritable(name, place);
-        var isTestable = Check(name, version, live);
+        var isTestable = Check(name, version, isDeleted ? [] : live);
 
         if (id is null)
             SetMode(name, UsualMode(name));
@@ -125,13 +127,13 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
             throw place.Error("The subject is in the mode IMPORT, so the schema needs the key id.");
         if (id is null)
             _appended.Add(name);
-        _history.Add(name, new(number ?? next, id, schema));
+        _history.Add(name, new(number ?? next, id, schema, isDeleted));
         plan.Changes.Add(
-            new RegistryChange(name, HttpMethod.Post, $"{PathOf("/subjects", name)}/versions", BodyOf(schema, id, number ?? next), place)
+            new RegistryChange(name, HttpMethod.Post, $"{PathOf("/subjects", name)}/versions", BodyOf(version, number ?? next), place)
             {
                 IsCreation = true,
                 IsTestable = isTestable,
-                Differences = [new("version", null, id is null ? $"{next}" : $"{number ?? next} (ID {id})", place)],
+                Differences = [new("version", null, id is null ? $"{next}" : $"{number ?? next} (ID {id}{(isDeleted ? ", deleted" : "")})", place)],
             }
         );
     }
@@ -142,15 +144,19 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         var stored = cluster.Subjects[name];
         try
         {
-            var parsed = _history.Parse(version.Schema, validate: version.Id is null);
+            var parsed = _history.Parse(name, version.Schema, validate: version.Id is null);
             // An imported history may have been registered under other levels.
             if (live.Count == 0 || (version.Id is not null && (stored.Versions.Count == 0 || (stored.Mode ?? _modes[Definitions.Registry]) == Import)))
                 return false;
-            var scopes = version.Schema.References.Select(reference => reference.Subject).Append(name).Append(Definitions.Registry).ToHashSet();
+            var scopes = version
+                .Schema.References.Select(reference => StoredSubject.TargetOf(name, reference))
+                .Append(name)
+                .Append(Definitions.Registry)
+                .ToHashSet();
             if (!plan.Changes.OfType<RegistryChange>().Any(change => scopes.Contains(change.Subject)))
                 return true;
             var level = SettingOf(name, SubjectDefinition.Compatibility) ?? "BACKWARD";
-            return _history.FindIncompatibility(parsed, live, level, SettingOf(name, "compatibilityPolicy") == "LENIENT") is { } reason
+            return _history.FindIncompatibility(name, parsed, live, level, SettingOf(name, "compatibilityPolicy") == "LENIENT") is { } reason
                 ? throw version.Place.Error(reason)
                 : false;
         }
@@ -160,8 +166,9 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         }
     }
 
-    private static JsonObject BodyOf(SchemaDefinition schema, int? id, int version)
+    private static JsonObject BodyOf(VersionDefinition definition, int version)
     {
+        var (_, schema, _, id, isDeleted) = definition;
         var body = new JsonObject
         {
             ["schemaType"] = schema.Type.ToString().ToUpperInvariant(),
@@ -177,6 +184,8 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         };
         if (id is not null)
             (body["id"], body["version"]) = (id, version);
+        if (isDeleted)
+            body["deleted"] = true;
         return body;
     }
 
