@@ -31,19 +31,15 @@ internal static class CertificateChecks
 
     /// <summary>Names the brokers that do not report certificates. Neither do they report what Barnabas's other extensions contain.</summary>
     public static Finding? Unsupported(IEnumerable<int> nodes) =>
-        Finding.ForNodes(
-            Severity.Info,
-            "checks-unsupported",
-            "Brokers that do not report expiring certificates, damaged replicas or stalled dead letter queues",
-            nodes,
-            "Only Barnabas brokers report them. Check the logs and certificates of these brokers."
-        )
-            is { } finding
-            ? finding with
-            {
-                IsUnknown = true,
-            }
-            : null;
+        Finding
+            .ForNodes(
+                Severity.Info,
+                "checks-unsupported",
+                "Brokers that do not report expiring certificates, damaged replicas or stalled dead letter queues",
+                nodes,
+                "Only Barnabas brokers report them. Check the logs and certificates of these brokers."
+            )
+            ?.AsUnknown();
 
     public static Finding Incomplete(string reason) =>
         Finding.Unknown(Severity.Warning, "certificates-unchecked", $"The certificates of the listeners were not checked: {reason}", "Run the command again.");

@@ -29,6 +29,9 @@ internal sealed record Finding(Severity Severity, string Code, string Problem, s
 
     public static Finding Unknown(Severity severity, string code, string problem, string remedy) => new(severity, code, problem, remedy) { IsUnknown = true };
 
+    /// <summary>Marks this finding as a check that could not be made.</summary>
+    public Finding AsUnknown() => this with { IsUnknown = true };
+
     /// <summary>Orders a report: first what could not be read, because the rest may follow from it, and then by severity.</summary>
     public static List<Finding> Sort(IEnumerable<Finding?> findings) =>
         [.. findings.OfType<Finding>().OrderByDescending(finding => finding.IsUnknown).ThenByDescending(finding => finding.Severity)];

@@ -30,19 +30,15 @@ internal static class HealthChecks
 
     /// <summary>Names the brokers whose state is unknown, or returns null if all unfenced brokers have responded.</summary>
     public static Finding? CheckReach(ClusterState cluster) =>
-        Finding.ForNodes(
-            Severity.Critical,
-            "broker-unreachable",
-            "Brokers that are not fenced but do not respond to this client, so their disks and replicas were not checked",
-            cluster.Brokers.Keys.Where(cluster.IsUnreachable),
-            "Check their advertised.listeners and the network from this machine. The controller fences a failed broker within seconds, so also repeat this."
-        )
-            is { } finding
-            ? finding with
-            {
-                IsUnknown = true,
-            }
-            : null;
+        Finding
+            .ForNodes(
+                Severity.Critical,
+                "broker-unreachable",
+                "Brokers that are not fenced but do not respond to this client, so their disks and replicas were not checked",
+                cluster.Brokers.Keys.Where(cluster.IsUnreachable),
+                "Check their advertised.listeners and the network from this machine. The controller fences a failed broker within seconds, so also repeat this."
+            )
+            ?.AsUnknown();
 
     private static IEnumerable<Finding?> CheckState(ClusterState cluster) =>
         [
