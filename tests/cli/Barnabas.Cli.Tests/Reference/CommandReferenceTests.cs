@@ -59,12 +59,8 @@ public sealed partial class CommandReferenceTests
         var run = await VerbRun.RunAsync([.. command, "--help"]);
         var help = string.Join('\n', (run.Out + run.Error).Trim().Split('\n').Select(line => line.TrimEnd()));
         Assert.Matches("(?i)usage|option", help);
-        return RandomGroupId().Replace(help, "perf-consumer-RANDOM");
+        return help;
     }
-
-    // The default group of consumer-perf-test differs in each run.
-    [GeneratedRegex("perf-consumer-[0-9]+")]
-    private static partial Regex RandomGroupId();
 
     // Help indents subcommands by four spaces.
     [GeneratedRegex("^(?: {4}| {2}(?=[a-z-]+: Run ))([a-z][a-zA-Z-]+)(?:  |$|: Run )", RegexOptions.Multiline)]

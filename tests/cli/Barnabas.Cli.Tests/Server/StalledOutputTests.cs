@@ -34,7 +34,6 @@ public sealed class StalledOutputTests(BrokerFixture broker) : IClassFixture<Bro
         Start(Fill, "kafka-server-start", file);
         if (!fails)
         {
-            // A node opens its port as the last step of its startup.
             await Wait.UntilAsync(() => Record.Exception(() => new TcpClient("127.0.0.1", port).Dispose()) is null);
             await TerminateAsync();
         }
@@ -43,7 +42,8 @@ public sealed class StalledOutputTests(BrokerFixture broker) : IClassFixture<Bro
 
         Assert.Equal(fails ? 1 : 0, _process.ExitCode);
         var log = await File.ReadAllTextAsync(Path.Combine(_folder, "server.log"), Token);
-        Assert.Contains(fails ? "Node 1 failed" : "clients are served", log, StringComparison.Ordinal);
+        // The port opens just before startup ends, so the signal can stop a node that is starting or one that has started.
+        Assert.Matches(fails ? "Node 1 failed" : "Node 1 (has stopped cleanly|stopped: shutdown was requested)", log);
     }
 
     [Fact]

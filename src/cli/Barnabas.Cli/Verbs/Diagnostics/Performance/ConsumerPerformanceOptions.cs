@@ -21,7 +21,7 @@ internal sealed class ConsumerPerformanceOptions : ConsumerPerformanceOptionsBas
         _bootstrapServer = parser.Value("--bootstrap-server", "REQUIRED: The servers to connect to.", metavar: "HOST:PORT");
         _topic = parser.Value("--topic", "The topic to read.");
         _include = parser.Value("--include", "A regular expression of the topics to read.", metavar: "REGEX");
-        _group = parser.Value("--group", "The consumer group.", defaultValue: $"perf-consumer-{Random.Shared.Next(100_000)}");
+        _group = parser.Value("--group", "The consumer group. The default is a new one.");
         _fetchSize = parser.Value("--fetch-size", "The maximum bytes to fetch per partition in one request.", defaultValue: "1048576", metavar: "N");
         _commandProperty = parser.Value("--command-property", "A consumer property, as key=value.", metavar: "KEY=VALUE");
         _fromLatest = parser.Flag("--from-latest", "Start at the latest offset if the group has no committed offset.");
@@ -42,7 +42,8 @@ internal sealed class ConsumerPerformanceOptions : ConsumerPerformanceOptionsBas
 
     public Dictionary<string, string> ConsumerProperties(ArgumentSet options)
     {
-        var properties = CommonProperties(options, _commandProperty, _bootstrapServer, _group);
+        var group = options.ValueOf(_group) ?? $"perf-consumer-{Random.Shared.Next()}";
+        var properties = CommonProperties(options, _commandProperty, _bootstrapServer, group);
         properties["max.partition.fetch.bytes"] = options.Required(_fetchSize);
         properties["auto.offset.reset"] = options.Has(_fromLatest) ? "latest" : "earliest";
         properties.TryAdd("isolation.level", "read_uncommitted");

@@ -79,12 +79,12 @@ internal abstract class ConsumerPerformanceOptionsBase
         _ = (Records(options), Timeout(options), Interval(options));
     }
 
-    protected Dictionary<string, string> CommonProperties(ArgumentSet options, Argument commandProperty, Argument bootstrapServer, Argument group)
+    protected Dictionary<string, string> CommonProperties(ArgumentSet options, Argument commandProperty, Argument bootstrapServer, string group)
     {
         var properties = ToolClients.LoadClientProperties(options.ValueOf(options.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
         ToolClients.AddKeyValues(properties, options.ValuesOf(commandProperty));
         properties["bootstrap.servers"] = options.Required(bootstrapServer);
-        properties["group.id"] = options.Required(group);
+        properties["group.id"] = group;
         // Kafka's default would disable the OS's automatic buffer sizing.
         if (options.Has(_socketBuffer))
             properties["receive.buffer.bytes"] = options.Required(_socketBuffer);

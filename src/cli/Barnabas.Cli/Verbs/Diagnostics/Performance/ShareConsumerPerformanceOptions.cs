@@ -44,7 +44,7 @@ internal sealed class ShareConsumerPerformanceOptions : ConsumerPerformanceOptio
     /// <summary>Builds each consumer's properties. With multiple consumers, client ids get a numeric suffix.</summary>
     public IReadOnlyList<Dictionary<string, string>> ConsumerProperties(ArgumentSet options)
     {
-        var properties = CommonProperties(options, _commandProperty, _bootstrapServer, _group);
+        var properties = CommonProperties(options, _commandProperty, _bootstrapServer, options.Required(_group));
         properties["fetch.max.bytes"] = options.Required(_fetchSize);
         properties.TryAdd("client.id", "perf-share-consumer-client");
         var count = Threads(options);
