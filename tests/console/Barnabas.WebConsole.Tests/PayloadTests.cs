@@ -102,7 +102,9 @@ public sealed class PayloadTests
     private static async Task<string> ExportAsync(DecodedRecord record, bool isCsv)
     {
         using var file = new MemoryStream();
-        await RecordFile.WriteAsync(AsyncEnumerable.Repeat(record, 1), isCsv, PipeWriter.Create(file), CancellationToken.None);
+        using var output = new RecordFile(PipeWriter.Create(file), isCsv);
+        output.Write(record);
+        await output.FlushAsync(CancellationToken.None);
         return Encoding.UTF8.GetString(file.ToArray());
     }
 }

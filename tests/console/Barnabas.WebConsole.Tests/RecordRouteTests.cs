@@ -47,7 +47,7 @@ public sealed class RecordRouteTests
         var query = new RecordQuery { Topic = "orders" };
         var search = new RecordSearch(clients.Admin, ConsumerOptions.Parse(properties), environment with { Time = clock });
 
-        await foreach (var record in clients.Search.ReadAsync(query, (await clients.Search.RequireRangesAsync(query, default)).Ranges, false, default))
+        await foreach (var record in clients.Search.ReadAsync(query, (await clients.Search.RequireRangesAsync(query, default)).Ranges, false, null, default))
         {
             var rejected = search.CollectAsync(query, null, default);
             await Wait.UntilAsync(() =>

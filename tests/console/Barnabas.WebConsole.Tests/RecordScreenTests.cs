@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
@@ -61,7 +62,7 @@ public sealed class RecordScreenTests
     [InlineData(false, "Auto")]
     [InlineData(true, "Auto")]
     [InlineData(false, "String")]
-    public async Task The_screen_keeps_every_record_that_the_filter_does_not_reject(bool hasRegistry, string format)
+    public async Task The_screen_changes_neither_a_search_nor_an_export(bool hasRegistry, string format)
     {
         using var registry = new FakeRegistry();
         var schemas = hasRegistry ? new SchemaLookup(registry.Client) : null;
@@ -93,6 +94,55 @@ public sealed class RecordScreenTests
             var found = await clients.Search.CollectAsync(all with { Filter = filter }, schemas, default);
             Assert.Equal(decoded.Where(one => filter.Matches(one) == true).Select(one => one.Source.Offset), found.Records.Select(row => row.Offset));
             Assert.InRange(found.Undecoded, decoded.Count(one => filter.Matches(one) is null), records.Count);
+        }
+
+        // Alone in its range, no record waits behind another that needs decoding.
+        var ranges = records.Select(record => (record.Offset, record.Offset + 1)).Append((0, records.Count));
+        using MemoryStream expected = new(),
+            exported = new();
+        using RecordFile expectedFile = new(PipeWriter.Create(expected), isCsv: false),
+            file = new(PipeWriter.Create(exported), isCsv: false);
+        foreach (var (from, to) in ranges.Where(range => range.Item1 % 4 == 0))
+        {
+            var stored = await clients.Search.ReadAsync(all, new() { [new("t", 0)] = (from, to) }, hasRegistry, null, default).ToListAsync();
+            await new RecordExport(all.Filter, decoder, isKorean: false).WriteAsync(stored.ToAsyncEnumerable(), expectedFile, default);
+            var rest = clients.Search.ReadAsync(all, new() { [new("t", 0)] = (from, to) }, hasRegistry, file, default);
+            await new RecordExport(all.Filter, decoder, isKorean: false).WriteAsync(rest, file, default);
+        }
+        Assert.Equal(Encoding.UTF8.GetString(expected.ToArray()), Encoding.UTF8.GetString(exported.ToArray()));
+    }
+
+    [Fact]
+    public void The_path_screen_excludes_no_value_that_the_library_matches()
+    {
+        string[] names = ["a", "b", "c", "d", "aa", "", @"\u0061", @"a\\", "\\\"a\\\":", "}"];
+        string[] scalars = ["7", "1.50", "-0", "9e0", "1E999", "true", "false", "null", "\"tea\"", "\"t\\u0065a\"", "\"7\"", "\"a\"", "\"{[\"", "\"\\\\\""];
+        List<JsonPathFilter> filters =
+        [
+            .. Paths.Concat(["$.a >= 7", "$.a < 7", "$.a != false", "$[''] == ''", "$['']", "$.a.a.a"]).Select(path => new JsonPathFilter(path)),
+        ];
+        foreach (var seed in TestSeeds.Range(5))
+        {
+            var random = new Random(seed);
+            foreach (var json in Enumerable.Range(0, 2000).Select(_ => Space() + Members(0)))
+            {
+                var bytes = Encoding.UTF8.GetBytes(json);
+                Assert.False(filters.Exists(filter => filter.Screen.Excludes(bytes) && filter.Matches(json) != false), $"seed {seed}: {json}");
+                // Truncated text matches nothing, so any answer is right, but there must be one.
+                filters.ForEach(filter => filter.Screen.Excludes(bytes.AsSpan(0, random.Next(bytes.Length))));
+            }
+
+            string Space() => random.Next(4) == 0 ? " \n" : "";
+            string Some(Func<string> next) => string.Join(',', Enumerable.Range(0, random.Next(4)).Select(_ => Space() + next() + Space()));
+            string Members(int depth) =>
+                $"{{{Some(() => $"\"{names[random.Next(random.Next(2) == 0 ? 3 : names.Length)]}\"{Space()}:{Space()}{Any(depth)}")}}}";
+            string Any(int depth) =>
+                random.Next(depth < 3 ? 0 : 3, 7) switch
+                {
+                    0 => $"[{Some(() => Any(depth + 1))}]",
+                    1 or 2 => Members(depth + 1),
+                    _ => scalars[random.Next(scalars.Length)],
+                };
         }
     }
 

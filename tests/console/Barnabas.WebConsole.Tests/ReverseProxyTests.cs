@@ -68,8 +68,9 @@ public sealed class ReverseProxyTests
         Exception error = isCanceled ? new OperationCanceledException() : new KafkaException(ErrorCode.LeaderNotAvailable, reason);
         var records = AsyncEnumerable.Range(0, 2).Select(index => index == 0 ? PayloadTests.Create("tea").Source : throw error);
         using var file = new MemoryStream();
-        var export = new RecordExport(new("", "", ""), new(new() { Topic = "t" }, null, TimeProvider.System), isCsv, isKorean: false);
-        await Assert.ThrowsAsync<IOException>(() => export.WriteAsync(records, PipeWriter.Create(file), CancellationToken.None));
+        var export = new RecordExport(new("", "", ""), new(new() { Topic = "t" }, null, TimeProvider.System), isKorean: false);
+        using var output = new RecordFile(PipeWriter.Create(file), isCsv);
+        await Assert.ThrowsAsync<IOException>(() => export.WriteAsync(records, output, CancellationToken.None));
         var lines = Encoding.UTF8.GetString(file.ToArray()).TrimEnd().Split('\n');
         Assert.Contains("tea", lines[^2], StringComparison.Ordinal);
         Assert.Equal($"ERROR: The export is incomplete. {reason}", lines[^1]);

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -52,7 +53,7 @@ internal sealed partial class JsonPathScreen
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            // The text is not JSON, or has a lone surrogate.
+            // A string has an invalid escape or a lone surrogate.
             return false;
         }
     }
@@ -76,17 +77,18 @@ internal sealed partial class JsonPathScreen
     )]
     private static partial Regex TermSyntax();
 
+    // It does not validate, because text that is not JSON matches no path.
     private sealed class Term(GroupCollection groups)
     {
         private readonly byte[][] _names = [.. groups["name"].Captures.Select(name => Encode(name.Value))];
-        private readonly string _operator = groups["operator"].Value;
         private readonly decimal? _number = groups["number"].Success ? decimal.Parse(groups["number"].Value, CultureInfo.InvariantCulture) : null;
-        private readonly byte[] _text = Encode(groups["text"].Value);
-        private readonly JsonTokenType _type = groups["word"].Value switch
+        private readonly byte[]? _text = groups["text"].Success ? Encode(groups["text"].Value) : null;
+        private readonly byte[] _word = Encode(groups["word"].Value);
+        private readonly bool _isNegated = groups["operator"].Value == "!=";
+        private readonly (bool Less, bool Equal, bool Greater) _accepts = groups["operator"].Value switch
         {
-            "true" => JsonTokenType.True,
-            "false" => JsonTokenType.False,
-            _ => JsonTokenType.String,
+            "!=" => (true, false, true),
+            var other => (other.Contains('<'), other.Contains('='), other.Contains('>')),
         };
 
         public bool IsFalse(ReadOnlySpan<byte> json)
@@ -94,49 +96,77 @@ internal sealed partial class JsonPathScreen
             // The filter skips a byte order mark.
             if (json is [0xEF, ..])
                 return false;
+            json = SkipSpace(json);
             foreach (var name in _names)
                 json = FindMember(json, name);
-            if (json.IsEmpty || _operator.Length == 0)
-                return json.IsEmpty && _operator != "!=";
-            var value = new Utf8JsonReader(json);
-            value.Read();
+            if (json.IsEmpty)
+                return !_isNegated;
             if (_number is not { } number)
-                return (value.TokenType == _type && (_type != JsonTokenType.String || value.ValueTextEquals(_text))) == (_operator == "!=");
-            return value.TokenType == JsonTokenType.Number
-                && value.TryGetDecimal(out var found)
+                return (_text is null ? json.StartsWith(_word) : json[0] == '"' && HasText(json[..MeasureString(json)], _text)) == _isNegated;
+            return Utf8Parser.TryParse(json, out decimal found, out _)
                 && !(
-                    _operator switch
+                    decimal.Compare(found, number) switch
                     {
-                        "==" => found == number,
-                        "!=" => found != number,
-                        "<" => found < number,
-                        "<=" => found <= number,
-                        ">" => found > number,
-                        _ => found >= number,
+                        < 0 => _accepts.Less,
+                        0 => _accepts.Equal,
+                        _ => _accepts.Greater,
                     }
                 );
         }
 
-        // Returns the value of the last member with the name, or nothing.
-        private static ReadOnlySpan<byte> FindMember(ReadOnlySpan<byte> json, byte[] name)
+        // Takes the text from the start of a value. Returns it from the value of that object's last member with the name, or nothing.
+        private static ReadOnlySpan<byte> FindMember(ReadOnlySpan<byte> json, ReadOnlySpan<byte> name)
         {
             ReadOnlySpan<byte> found = [];
-            if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..])
+            if (json is not [(byte)'{', ..])
                 return found;
-            // Without escapes, the reader can stop at the last place that has the name.
-            var last = json.Contains((byte)'\\') ? json.Length : json.LastIndexOf(name);
-            var reader = new Utf8JsonReader(json, SearchableJson.AnyDepth);
-            reader.Read();
-            while (reader.BytesConsumed <= last && reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+            // Without escapes, no member after the last occurrence of the name can have it.
+            var end = json.Contains((byte)'\\') ? json.Length : json.LastIndexOf(name);
+            for (var (at, depth) = (1, 1); at < end && depth > 0; at++)
             {
-                var isWanted = reader.ValueTextEquals(name);
-                reader.Read();
-                var start = (int)reader.TokenStartIndex;
-                reader.Skip();
-                if (isWanted)
-                    found = json[start..(int)reader.BytesConsumed];
+                if (json[at] == '"')
+                {
+                    var quoted = json.Slice(at, MeasureString(json[at..]));
+                    at += quoted.Length - 1;
+                    if (depth == 1 && SkipSpace(json[(at + 1)..]) is [(byte)':', .. var value] && HasText(quoted, name))
+                        found = SkipSpace(value);
+                }
+                else if (json[at] is (byte)'{' or (byte)'[')
+                    depth++;
+                else if (json[at] is (byte)'}' or (byte)']')
+                    depth--;
             }
             return found;
+        }
+
+        // Returns the length of the string that starts the text, with its quotes.
+        private static int MeasureString(ReadOnlySpan<byte> json)
+        {
+            for (var at = 1; at < json.Length && json[at..].IndexOfAny((byte)'"', (byte)'\\') is >= 0 and var next; at += next + 2)
+            {
+                if (json[at + next] == '"')
+                    return at + next + 1;
+            }
+            return json.Length;
+        }
+
+        // Escapes only make a string longer than its text.
+        private static bool HasText(ReadOnlySpan<byte> quoted, ReadOnlySpan<byte> text) =>
+            quoted.Length == text.Length + 2 ? quoted[1..^1].SequenceEqual(text) : quoted.Length > text.Length + 2 && HasEscapedText(quoted, text);
+
+        private static bool HasEscapedText(ReadOnlySpan<byte> quoted, ReadOnlySpan<byte> text)
+        {
+            if (!quoted.Contains((byte)'\\'))
+                return false;
+            var reader = new Utf8JsonReader(quoted);
+            return reader.Read() && reader.ValueTextEquals(text);
+        }
+
+        private static ReadOnlySpan<byte> SkipSpace(ReadOnlySpan<byte> json)
+        {
+            while (json is [<= (byte)' ', ..])
+                json = json[1..];
+            return json;
         }
     }
 }

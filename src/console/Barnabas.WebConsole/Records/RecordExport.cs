@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
@@ -8,7 +6,7 @@ using Barnabas.WebConsole.Contracts;
 namespace Barnabas.WebConsole.Records;
 
 /// <summary>One export. It contains every record that matches, or it ends with an error line. Not thread-safe.</summary>
-internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, bool isCsv, bool isKorean)
+internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, bool isKorean)
 {
     private const string Undecided = "Records that may match, but could not be searched: {0}. The first is at offset {1} of partition {2}: {3}";
 
@@ -19,11 +17,11 @@ internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, b
     public string? Problem { get; private set; }
 
     /// <exception cref="IOException">The export failed or was canceled. The HTTP server would end a response normally after a cancellation.</exception>
-    public async Task WriteAsync(IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> records, PipeWriter output, CancellationToken stop)
+    public async Task WriteAsync(IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> records, RecordFile file, CancellationToken stop)
     {
         try
         {
-            await RecordFile.WriteAsync(FilterAsync(records, stop), isCsv, output, stop);
+            await WriteMatchesAsync(records, file, stop);
         }
         catch (Exception error)
         {
@@ -34,7 +32,7 @@ internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, b
                 _ => Translate("Internal error."),
             };
             // A proxy that uses HTTP/1.0 cannot detect an aborted response.
-            await RecordFile.WriteErrorAsync(Problem, isCsv, output);
+            await file.WriteErrorAsync(Problem);
             throw new IOException("The export is incomplete.", error);
         }
         if (_undecided == 0)
@@ -43,15 +41,12 @@ internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, b
         var (offset, partition, cause) = _firstUndecided;
         cause ??= Translate("The JSON is too deep or too large.");
         Problem = string.Format(CultureInfo.InvariantCulture, Translate(Undecided), Wording.Count(_undecided), offset, partition, cause);
-        await RecordFile.WriteErrorAsync(Problem, isCsv, output);
+        await file.WriteErrorAsync(Problem);
     }
 
     private string Translate(string english) => Wording.Of(english, isKorean);
 
-    private async IAsyncEnumerable<DecodedRecord> FilterAsync(
-        IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> records,
-        [EnumeratorCancellation] CancellationToken stop
-    )
+    private async Task WriteMatchesAsync(IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> records, RecordFile file, CancellationToken stop)
     {
         await foreach (var record in records.WithCancellation(stop))
         {
@@ -59,9 +54,12 @@ internal sealed class RecordExport(RecordFilter filter, RecordDecoder decoder, b
                 continue;
             var matches = filter.Matches(decoded);
             if (matches == true)
-                yield return decoded;
+                file.Write(decoded);
             else if (matches is null && _undecided++ == 0)
                 _firstUndecided = (record.Offset, record.Partition, decoded.Value.Error ?? decoded.Key.Error);
+            if (file.IsFull)
+                await file.FlushAsync(stop);
         }
+        await file.FlushAsync(stop);
     }
 }

@@ -4,105 +4,172 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Barnabas.Protocol.Records;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
 
-/// <summary>Exports records as JSON Lines or CSV, one record at a time.</summary>
-internal static class RecordFile
+/// <summary>Exports records as JSON Lines or CSV, one record at a time. Not thread-safe.</summary>
+internal sealed class RecordFile : IDisposable
 {
     private const int FlushedAt = 64 * 1024;
     private const int MaxQuotedBytes = 4096;
 
     // The output is a file, not HTML, so non-ASCII characters need no escaping.
-    private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    private static readonly JsonEncodedText Partition = JsonEncodedText.Encode("partition");
+    private static readonly JsonEncodedText Offset = JsonEncodedText.Encode("offset");
+    private static readonly JsonEncodedText Timestamp = JsonEncodedText.Encode("timestamp");
+    private static readonly JsonEncodedText Key = JsonEncodedText.Encode("key");
+    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
+    private static readonly JsonEncodedText Headers = JsonEncodedText.Encode("headers");
 
-    /// <summary>Writes the line that ends an incomplete export. It is not a valid record, so that an import fails.</summary>
-    public static async Task WriteErrorAsync(string reason, bool isCsv, PipeWriter output)
-    {
-        reason = reason.ReplaceLineEndings(" ");
-        Write(output, "ERROR: The export is incomplete. " + (isCsv ? CsvCell.EscapeLine(reason) + "\r\n" : reason + "\n"));
-        await output.FlushAsync(CancellationToken.None);
-    }
+    private readonly PipeWriter _output;
+    private readonly bool _isCsv;
+    private readonly ArrayBufferWriter<byte> _lines = new();
+    private readonly Utf8JsonWriter _json;
 
-    public static async Task WriteAsync(IAsyncEnumerable<DecodedRecord> records, bool isCsv, PipeWriter output, CancellationToken stop)
+    public RecordFile(PipeWriter output, bool isCsv)
     {
+        (_output, _isCsv, _json) = (output, isCsv, new(_lines, Plain));
         // The byte order mark makes spreadsheets detect UTF-8.
         if (isCsv)
-            Write(output, "\uFEFFpartition,offset,time,key,value,headers\r\n");
-        await using var json = new Utf8JsonWriter(output, Plain);
-        await foreach (var record in records.WithCancellation(stop))
-        {
-            if (isCsv)
-                WriteCsv(output, record);
-            else
-                WriteJson(json, output, record);
-            if (output.UnflushedBytes > FlushedAt)
-                await output.FlushAsync(stop);
-        }
-        await output.FlushAsync(stop);
+            Write("\uFEFFpartition,offset,time,key,value,headers\r\n");
     }
 
-    private static void WriteJson(Utf8JsonWriter json, PipeWriter output, DecodedRecord record)
+    public bool IsFull => _lines.WrittenCount > FlushedAt;
+
+    public void Write(DecodedRecord record)
     {
-        json.Reset();
-        json.WriteStartObject();
-        json.WriteNumber("partition"u8, record.Source.Partition);
-        json.WriteNumber("offset"u8, record.Source.Offset);
-        json.WriteNumber("timestamp"u8, record.Source.Timestamp);
-        Write(json, "key", record.Key);
-        Write(json, "value", record.Value);
-        json.WriteStartArray("headers"u8);
-        foreach (var header in record.Source.Headers)
-        {
-            json.WriteStartObject();
-            json.WriteString("key"u8, header.Key);
-            Write(json, "value", PayloadFormatter.Detect(header.Value?.ToArray(), detectsJson: false));
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-        json.Flush();
-        output.Write("\n"u8);
+        if (_isCsv)
+            WriteCsv(record);
+        else
+            WriteJson(record);
     }
+
+    /// <summary>Writes a record whose key and value need no decoding, without copying it. Returns false if a part of it is not text, or for CSV.</summary>
+    public bool TryWrite(int partition, in RecordView record)
+    {
+        if (_isCsv || !PayloadFormatter.IsText(record.KeyBytes.Span) || !PayloadFormatter.IsText(record.ValueBytes.Span))
+            return false;
+        foreach (var header in record.Headers)
+        {
+            if (!PayloadFormatter.IsText(header.KeyBytes.Span) || !PayloadFormatter.IsText(header.Value.GetValueOrDefault().Span))
+                return false;
+        }
+        BeginLine(partition, record.Offset, record.Timestamp);
+        WriteText(Key, record.Key);
+        WriteText(Value, record.Value);
+        _json.WriteStartArray(Headers);
+        foreach (var header in record.Headers)
+        {
+            _json.WriteStartObject();
+            WriteText(Key, header.KeyBytes);
+            WriteText(Value, header.Value);
+            _json.WriteEndObject();
+        }
+        EndLine();
+        return true;
+    }
+
+    /// <summary>Writes the line that ends an incomplete export. It is not a valid record, so that an import fails.</summary>
+    public Task WriteErrorAsync(string reason)
+    {
+        reason = reason.ReplaceLineEndings(" ");
+        Write("ERROR: The export is incomplete. " + (_isCsv ? CsvCell.EscapeLine(reason) + "\r\n" : reason + "\n"));
+        return FlushAsync(CancellationToken.None);
+    }
+
+    public async Task FlushAsync(CancellationToken stop)
+    {
+        _output.Write(_lines.WrittenSpan);
+        _lines.ResetWrittenCount();
+        await _output.FlushAsync(stop);
+    }
+
+    public void Dispose() => _json.Dispose();
 
     // A guess or a failed deserialization must not replace the data.
     private static bool IsExportedAsBytes(Payload payload) => payload.Kind == ContentKind.Binary || payload.IsGuess || payload.Error is not null;
 
-    private static void Write(Utf8JsonWriter json, string name, Payload payload)
+    private static string? ToText(Payload payload) =>
+        payload.Bytes is null ? null
+        : IsExportedAsBytes(payload) || payload.HasUnknownFields ? "0x" + Convert.ToHexString(payload.Bytes)
+        : payload.Text;
+
+    private void WriteJson(DecodedRecord record)
+    {
+        BeginLine(record.Source.Partition, record.Source.Offset, record.Source.Timestamp);
+        Write(Key, record.Key);
+        Write(Value, record.Value);
+        _json.WriteStartArray(Headers);
+        foreach (var header in record.Source.Headers)
+        {
+            _json.WriteStartObject();
+            _json.WriteString(Key, header.Key);
+            Write(Value, PayloadFormatter.Detect(header.Value?.ToArray(), detectsJson: false));
+            _json.WriteEndObject();
+        }
+        EndLine();
+    }
+
+    private void BeginLine(int partition, long offset, long timestamp)
+    {
+        _json.WriteStartObject();
+        _json.WriteNumber(Partition, partition);
+        _json.WriteNumber(Offset, offset);
+        _json.WriteNumber(Timestamp, timestamp);
+    }
+
+    private void EndLine()
+    {
+        _json.WriteEndArray();
+        _json.WriteEndObject();
+        _json.Flush();
+        _json.Reset();
+        _lines.Write("\n"u8);
+    }
+
+    private void Write(JsonEncodedText name, Payload payload)
     {
         if (IsExportedAsBytes(payload))
         {
-            json.WriteStartObject(name);
-            json.WriteBase64String("base64", payload.Bytes);
+            _json.WriteStartObject(name);
+            _json.WriteBase64String("base64", payload.Bytes);
             if (payload.Error is not null)
-                json.WriteString("error", payload.Error);
-            json.WriteEndObject();
+                _json.WriteString("error", payload.Error);
+            _json.WriteEndObject();
         }
         else if (payload.Format is null)
-        {
-            // JSON is a string too. Otherwise, readers would lose its spaces, escapes and digits, and could mistake it for binary data.
-            json.WritePropertyName(name);
-            if (payload.Bytes is { Length: <= MaxQuotedBytes } bytes && !bytes.AsSpan().ContainsAnyExceptInRange((byte)' ', (byte)'~'))
-                WritePrintable(json, bytes);
-            else
-                json.WriteStringValue(ToText(payload));
-        }
+            WriteText(name, payload.Bytes?.AsMemory());
         else
         {
-            json.WriteString(name + "Format", payload.Format);
-            json.WritePropertyName(name);
+            _json.WriteString(name.Value + "Format", payload.Format);
+            _json.WritePropertyName(name);
             if (payload.Kind == ContentKind.Text)
-                json.WriteStringValue(payload.Text);
+                _json.WriteStringValue(payload.Text);
             else
-                json.WriteRawValue(payload.Text, skipInputValidation: true);
+                _json.WriteRawValue(payload.Text, skipInputValidation: true);
             if (payload.HasUnknownFields)
-                json.WriteBase64String(name + "WithUnknownFields", payload.Bytes);
+                _json.WriteBase64String(name.Value + "WithUnknownFields", payload.Bytes);
         }
     }
 
+    // JSON is a string too. Otherwise, readers would lose its spaces, escapes and digits, and could mistake it for binary data.
+    private void WriteText(JsonEncodedText name, ReadOnlyMemory<byte>? utf8)
+    {
+        var text = utf8.GetValueOrDefault().Span;
+        _json.WritePropertyName(name);
+        if (utf8 is null)
+            _json.WriteNullValue();
+        else if (text.Length <= MaxQuotedBytes && !text.ContainsAnyExceptInRange((byte)' ', (byte)'~'))
+            WritePrintable(text);
+        else
+            _json.WriteStringValue(text);
+    }
+
     // The writer's encoder is slow for text with many quotes, such as JSON.
-    private static void WritePrintable(Utf8JsonWriter json, ReadOnlySpan<byte> ascii)
+    private void WritePrintable(ReadOnlySpan<byte> ascii)
     {
         Span<byte> quoted = stackalloc byte[(2 * ascii.Length) + 2];
         var length = 0;
@@ -114,10 +181,10 @@ internal static class RecordFile
             quoted[length++] = next;
         }
         quoted[length++] = (byte)'"';
-        json.WriteRawValue(quoted[..length], skipInputValidation: true);
+        _json.WriteRawValue(quoted[..length], skipInputValidation: true);
     }
 
-    private static void WriteCsv(PipeWriter output, DecodedRecord record)
+    private void WriteCsv(DecodedRecord record)
     {
         var source = record.Source;
         var time =
@@ -128,19 +195,14 @@ internal static class RecordFile
             source.Headers.Count == 0
                 ? null
                 : string.Join("; ", record.Headers.Select(header => ToText(header.Value) is { } value ? $"{header.Name}={value}" : header.Name));
-        Write(output, string.Create(CultureInfo.InvariantCulture, $"{source.Partition},{source.Offset}"));
+        Write(string.Create(CultureInfo.InvariantCulture, $"{source.Partition},{source.Offset}"));
         foreach (var cell in (ReadOnlySpan<string?>)[time, ToText(record.Key), ToText(record.Value), headers])
         {
-            output.Write(","u8);
-            Write(output, CsvCell.Format(cell));
+            _lines.Write(","u8);
+            Write(CsvCell.Format(cell));
         }
-        output.Write("\r\n"u8);
+        _lines.Write("\r\n"u8);
     }
 
-    private static string? ToText(Payload payload) =>
-        payload.Bytes is null ? null
-        : IsExportedAsBytes(payload) || payload.HasUnknownFields ? "0x" + Convert.ToHexString(payload.Bytes)
-        : payload.Text;
-
-    private static void Write(PipeWriter output, string text) => Encoding.UTF8.GetBytes(text, output);
+    private void Write(string text) => Encoding.UTF8.GetBytes(text, _lines);
 }

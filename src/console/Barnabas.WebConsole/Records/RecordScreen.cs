@@ -10,11 +10,12 @@ namespace Barnabas.WebConsole.Records;
 
 /// <summary>
 /// Tests the bytes of a fetched record, so that a search copies and decodes only the few that may match. It excludes a record only if it is outside the time
-/// range, or if <see cref="RecordFilter"/> cannot match its decoded form. Immutable.
+/// range, or if <see cref="RecordFilter"/> cannot match its decoded form. Not thread-safe.
 /// </summary>
 /// <param name="query">The search.</param>
 /// <param name="hasRegistry">Whether <see cref="RecordDecoder"/> looks for schema IDs.</param>
-internal sealed class RecordScreen(RecordQuery query, bool hasRegistry)
+/// <param name="file">The file of an export, or null.</param>
+internal sealed class RecordScreen(RecordQuery query, bool hasRegistry, RecordFile? file)
 {
     private static readonly byte[] KeyIdHeader = Encoding.UTF8.GetBytes(SchemaId.HeaderName(isKey: true));
     private static readonly byte[] ValueIdHeader = Encoding.UTF8.GetBytes(SchemaId.HeaderName(isKey: false));
@@ -22,10 +23,13 @@ internal sealed class RecordScreen(RecordQuery query, bool hasRegistry)
     private readonly RecordFilter _filter = query.Filter;
     private readonly bool _isOfCoordinator = CoordinatorPayloads.Decodes(query.Topic);
 
-    /// <summary>Adds a copy of the record to the candidates, unless it cannot match.</summary>
+    /// <summary>Adds a copy of the record to the candidates, unless it cannot match, or the file takes it as it is.</summary>
     public void Collect(TopicPartition partition, in RecordView record, List<ConsumeResult<byte[]?, byte[]?>> candidates)
     {
         if (!query.Times.Contains(record.Timestamp) || Excludes(record))
+            return;
+        // A record must not overtake the candidates.
+        if (file is not null && candidates.Count == 0 && MatchesAsItIs(record) && file.TryWrite(partition.Partition, record))
             return;
         var headers = record.Headers.ToArray();
         // The values of the headers are views of the fetched data.
@@ -36,6 +40,12 @@ internal sealed class RecordScreen(RecordQuery query, bool hasRegistry)
         }
         candidates.Add(new(partition, record.Offset, record.Key?.ToArray(), record.Value?.ToArray(), record.Timestamp, headers));
     }
+
+    private bool MatchesAsItIs(in RecordView record) =>
+        _filter is { Text: null, KeyText: null, Path: null, Key: null }
+        && IsPlain(record, record.KeyBytes.Span, query.KeyFormat, KeyIdHeader)
+        && IsPlain(record, record.ValueBytes.Span, query.ValueFormat, ValueIdHeader)
+        && !ConnectRecords.MayMask(record.KeyBytes.Span);
 
     private bool Excludes(in RecordView record)
     {

@@ -36,7 +36,7 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         var ranges = await FindRangesAsync(query, stop);
         var search = new Search(query, ranges);
         var decoder = new RecordDecoder(query, schemas, environment.Time);
-        var screen = new RecordScreen(query, schemas is not null);
+        var screen = new RecordScreen(query, schemas is not null, file: null);
         var reportedAt = environment.Time.GetTimestamp();
         // Polling an idle topic opens no connections.
         using var memory = ranges.Ranges.Values.Any(range => range.From < range.To) ? await ClaimMemoryAsync(MemoryTimeout, stop) : null;
@@ -120,7 +120,7 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
         var (first, end) = (await RequireRangesAsync(query, stop)).Ranges[partition];
         if (offset < first || offset >= end)
             return null;
-        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, hasRegistry: false, MemoryTimeout, stop))
+        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, hasRegistry: false, file: null, MemoryTimeout, stop))
             return record;
         return null;
     }
@@ -135,25 +135,30 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
     /// <summary>Fails unless the memory for a read becomes available soon.</summary>
     public async Task RequireMemoryAsync(CancellationToken stop) => (await ClaimMemoryAsync(MemoryTimeout, stop)).Dispose();
 
-    /// <summary>Reads the records in the ranges that may match, unmasked, once there is memory. Fails if a partition becomes unavailable.</summary>
+    /// <summary>
+    /// Reads the records in the ranges that may match, unmasked, once there is memory. It writes those that need no decoding to the file itself, in their
+    /// order among the others. Fails if a partition becomes unavailable.
+    /// </summary>
     public IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
         RecordQuery query,
         Dictionary<TopicPartition, (long From, long To)> ranges,
         bool hasRegistry,
+        RecordFile? file,
         CancellationToken stop
-    ) => ReadAsync(query, ranges, hasRegistry, TimeSpan.MaxValue, stop);
+    ) => ReadAsync(query, ranges, hasRegistry, file, TimeSpan.MaxValue, stop);
 
     private async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
         RecordQuery query,
         Dictionary<TopicPartition, (long From, long To)> ranges,
         bool hasRegistry,
+        RecordFile? file,
         TimeSpan memoryTimeout,
         [EnumeratorCancellation] CancellationToken stop
     )
     {
         using var memory = await ClaimMemoryAsync(memoryTimeout, stop);
         await using var reader = OpenReader(query);
-        var screen = new RecordScreen(query, hasRegistry);
+        var screen = new RecordScreen(query, hasRegistry, file);
         reader.Assign(ranges);
         while (reader.Remaining.Count > 0)
         {
@@ -161,6 +166,8 @@ internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, C
                 throw Unavailable(query, reader.Remaining.Keys.Select(partition => partition.Partition));
             foreach (var record in await PollCandidatesAsync(reader, screen, null, stop))
                 yield return record;
+            if (file is { IsFull: true })
+                await file.FlushAsync(stop);
         }
     }
 

@@ -148,15 +148,16 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         if (hidden is not null && ranges.Ranges.Values.All(range => range.From == range.To))
             throw new FormatException(hidden);
         await context.Clients.Search.RequireMemoryAsync(context.Stop);
-        var export = new RecordExport(query.Filter, new(query, schemas, context.Clients.Time, detectsJson: false), isCsv, context.IsKorean);
+        var export = new RecordExport(query.Filter, new(query, schemas, context.Clients.Time, detectsJson: false), context.IsKorean);
         var response = new HttpAnswer { ContentType = isCsv ? "text/csv; charset=utf-8" : "application/jsonl" };
         // Topic names contain no characters that need escaping in this header.
         response.AddHeader("Content-Disposition", $"attachment; filename=\"{topic}.{(isCsv ? "csv" : "jsonl")}\"");
         response.Stream = async (output, stop) =>
         {
+            using var file = new RecordFile(output, isCsv);
             try
             {
-                await export.WriteAsync(context.Clients.Search.ReadAsync(query, ranges.Ranges, schemas is not null, stop), output, stop);
+                await export.WriteAsync(context.Clients.Search.ReadAsync(query, ranges.Ranges, schemas is not null, file, stop), file, stop);
             }
             finally
             {
