@@ -2,6 +2,5 @@ topics:
   readings:
     config:
       retention.ms: 30d
-  readings-rejected:
   averages:
   alerts:

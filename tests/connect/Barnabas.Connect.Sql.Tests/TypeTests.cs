@@ -154,6 +154,31 @@ public sealed class TypeTests
     private static object?[] ValuesOf(List<SourceRecord> output) =>
         [.. output.Select(record => (Struct)record.Value!).Select(row => row.Get(row.Schema.Fields[0]))];
 
+    [Theory]
+    [InlineData("window_start < '2027-01-10 09:30'")]
+    [InlineData("window_end = datetime('2027-01-10T11:00:00+01:00')")]
+    [InlineData("d ->> 'at' BETWEEN window_start AND window_end")]
+    public void A_window_bound_compares_as_a_time(string condition)
+    {
+        var configs = new Dictionary<string, string>
+        {
+            ["query"] = $"SELECT {condition} AS holds FROM r",
+            ["topic"] = "out",
+            ["columns"] = "d JSON",
+            ["window.size"] = "1h",
+        };
+        var context = new QueryContext(new(configs), "id", new(1 << 20, TimeSpan.FromMinutes(1), TimeProvider.System), null, Assert.Fail, default);
+        var start = new DateTimeOffset(2027, 1, 10, 9, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        using var query = new WindowQuery(context, context.Plan([], []), new(context.Config, null), start);
+        query.Add(new(0, 0, start, null, """{"d":{"at":"2027-01-10T09:10:00Z"}}"""u8.ToArray()));
+        query.Add(new(0, 1, start + (2 * TimeSpan.MillisecondsPerHour), null, "{}"u8.ToArray()));
+        for (var now = start + TimeSpan.MillisecondsPerDay; !query.CanWrite; now += 1000)
+            query.Tracker.TryClose([2], now);
+        query.Write();
+
+        Assert.Equal(1L, ((Struct)query.Output[0].Value!).Get("holds"));
+    }
+
     private static (List<SourceRecord> Output, List<string> Lost) Run(string sql, List<string> values, string key = "", string columns = "")
     {
         List<string> lost = [];

@@ -20,6 +20,7 @@ public sealed class ValidationTests
     [InlineData("query=SELECT 1", "query", "must read a topic")]
     [InlineData("query=DELETE FROM readings", "query", "one SELECT statement")]
     [InlineData("topic=readings", "topic", "its own records")]
+    [InlineData("errors.deadletterqueue.topic.name=readings", "errors.deadletterqueue.topic.name", "its own records")]
     [InlineData("topic=a/b", "topic", "ASCII letters")]
     [InlineData("columns=temp NUMBR", "columns", "Invalid column list")]
     [InlineData("window.size=60", "window.size", "such as 30s")]

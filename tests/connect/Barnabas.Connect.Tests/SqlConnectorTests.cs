@@ -14,8 +14,6 @@ public sealed class SqlConnectorTests
         ("value.converter", "org.apache.kafka.connect.json.JsonConverter"),
         ("value.converter.schemas.enable", "false"),
         ("key.columns", "device"),
-        ("errors.deadletterqueue.topic.name", "rejected"),
-        ("errors.deadletterqueue.context.headers.enable", "true"),
     ];
 
     [Theory]
@@ -51,7 +49,10 @@ public sealed class SqlConnectorTests
             ],
             await worker.ReadAsync("out", 2)
         );
-        Assert.Contains("readings-0@3: it is late", Assert.Single(await worker.ReadRecordsAsync("rejected", 1)).Headers["__connect.errors.exception.message"]);
+        Assert.Contains(
+            "readings-0@3: it is late",
+            Assert.Single(await worker.ReadRecordsAsync("out-rejected", 1)).Headers["__connect.errors.exception.message"]
+        );
 
         Task WriteAsync(string time, int temp) => worker.WriteAsync("readings", $$"""{"device":"a","time":"2024-01-01T00:{{time}}Z","temp":{{temp}}}""");
     }
@@ -60,7 +61,10 @@ public sealed class SqlConnectorTests
     public async Task A_filter_rejects_text_for_a_number_and_keeps_fields_that_appear_later()
     {
         await using var worker = await TestWorker.StartAsync(isDistributed: false);
-        await worker.CreateAsync("hot", [.. Common, ("query", "SELECT * FROM readings WHERE temp > 90"), ("tasks.max", "2")]);
+        await worker.CreateAsync(
+            "hot",
+            [.. Common, ("query", "SELECT * FROM readings WHERE temp > 90"), ("tasks.max", "2"), ("errors.deadletterqueue.topic.name", "rejected")]
+        );
         await worker.WriteAsync("readings", """{"device":"a","temp":"N/A"}""");
         Assert.Equal("""{"device":"a","temp":"N/A"}""", Assert.Single(await worker.ReadAsync("rejected", 1)));
 
@@ -96,8 +100,7 @@ public sealed class SqlConnectorTests
         );
         await worker.WriteAsync("readings", """{"device":"a","temp":"N/A"}""");
         await worker.WriteAsync("readings", """{"device":"a","temp":100}""");
-        var withoutDeadLetters = Common.Where(config => !config.Item1.StartsWith("errors.", StringComparison.Ordinal));
-        await worker.CreateAsync("hot", [.. withoutDeadLetters, ("query", "SELECT * FROM readings WHERE temp > 90")]);
+        await worker.CreateAsync("hot", [.. Common, ("errors.tolerance", "all"), ("query", "SELECT * FROM readings WHERE temp > 90")]);
 
         await worker.ReadAsync("out", 1);
 

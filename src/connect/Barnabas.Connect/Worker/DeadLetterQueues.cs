@@ -31,11 +31,12 @@ internal static class DeadLetterQueues
             ReplicationFactor = values.GetShort("errors.deadletterqueue.topic.replication.factor"),
         };
 
-        // A topic from the plugin's own settings needs no credentials for an admin client.
+        // A topic from the plugin's own settings needs no credentials for an admin client, and has the context headers by default.
+        const string HeadersKey = "errors.deadletterqueue.context.headers.enable";
         var admin = pluginTopic is null ? clients.AdminOptionsOf($"connector-dlq-adminclient-{id}") : null;
         return new DeadLetterQueue(
             topic,
-            values.GetBoolean("errors.deadletterqueue.context.headers.enable"),
+            values.IsGiven(HeadersKey) ? values.GetBoolean(HeadersKey) : pluginTopic is not null,
             id,
             producer ?? clients.CreateProducer($"connector-dlq-producer-{id}", transactionalId: null),
             () => new AdminClient(admin!, clients.Environment),

@@ -25,6 +25,9 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
     : IAsyncDisposable
 {
     private const long CacheBytes = 8 * 1024 * 1024;
+
+    // A lookup that misses the cache reads a whole page.
+    private const int LookupPageBytes = 4096;
     private const int MaxListedTopics = 20;
     private const int MaxProblems = 10;
 
@@ -45,12 +48,11 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
         await LoadAsync(plan, stop);
         var exact = await PlanAsync(stop);
         if (exact.Any(table => !table.Value.ToHashSet().SetEquals(plan[table.Key])))
-            await LoadAsync(exact, stop);
+            await LoadAsync(plan = exact, stop);
         foreach (var (name, table) in _tables)
             AddWarnings(table, exact[name]);
-        var rows = new QueryRows(_database!, options.Sql);
-        rows.Restart();
-        return rows;
+        TableIndexes.Create(_database!, options.Sql, plan, name => _tables[name].Rows.Count);
+        return new(_database!, options.Sql);
     }
 
     /// <inheritdoc/>
@@ -134,7 +136,8 @@ public sealed class TopicQuery(QueryOptions options, AdminClient admin, Consumer
     private async Task LoadAsync(Dictionary<string, List<Column>> plan, CancellationToken stop)
     {
         _database?.Dispose();
-        _database = new(_limits, stop);
+        using (var empty = QueryPlan.CreateEmpty(plan, _limits))
+            _database = new(new QueryLookups(empty, options.Sql, plan).All.Count > 0 ? _limits with { PageBytes = LookupPageBytes } : _limits, stop);
         _database.Execute("PRAGMA threads=2");
         foreach (var (name, columns) in plan)
         {

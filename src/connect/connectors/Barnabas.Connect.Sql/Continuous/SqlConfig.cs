@@ -62,7 +62,7 @@ internal sealed class SqlConfig
         TimeColumn = _values.FindString("window.time.column") is { Length: > 0 } time && time != "_timestamp" ? time.Trim('"') : null;
         Key = [.. _values.GetList("key.columns").Select(name => name.Trim('"'))];
         Input = Check("query", FindInput);
-        if (Output == Input || configs.GetValueOrDefault(DeadLetterKey)?.Trim() == Input)
+        if (Output == Input || (FindDefaultDeadLetterTopic(configs) ?? configs.GetValueOrDefault(DeadLetterKey)?.Trim()) == Input)
             throw new SettingException(Output == Input ? "topic" : DeadLetterKey, $"The query reads {Input}, so it would read its own records again.");
     }
 
@@ -111,6 +111,12 @@ internal sealed class SqlConfig
 
     /// <summary>The window bounds, and the metadata columns that the query names. <c>SELECT *</c> does not copy the others to the output.</summary>
     public List<Column> Metadata => [.. Window is null ? [] : Column.WindowBounds, .. Column.AllMetadata.Where(column => QueryPlan.Mentions(Sql, column.Name))];
+
+    /// <summary>Returns the topic for bad and late records, or null if the user has chosen what happens to them.</summary>
+    public static string? FindDefaultDeadLetterTopic(IReadOnlyDictionary<string, string> configs) =>
+        string.IsNullOrWhiteSpace(configs.GetValueOrDefault(DeadLetterKey)) && string.IsNullOrWhiteSpace(configs.GetValueOrDefault("errors.tolerance"))
+            ? $"{configs.GetValueOrDefault("topic")?.Trim()}-rejected"
+            : null;
 
     public RegistryReader? CreateRegistry()
     {

@@ -31,7 +31,7 @@ internal sealed class SqlSourceTask : SourceTask
     private long Now => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public override DefectHandling? FindDefectHandling(IReadOnlyDictionary<string, string> configs) =>
-        Has(configs, "errors.tolerance", "none") ? null : new(null);
+        Has(configs, "errors.tolerance", "none") ? null : new(SqlConfig.FindDefaultDeadLetterTopic(configs));
 
     public override Task StartAsync(SourceTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
@@ -39,7 +39,7 @@ internal sealed class SqlSourceTask : SourceTask
         _taskCount = int.Parse(configs[SqlConfig.TaskCountKey], CultureInfo.InvariantCulture);
         _onlyCountsDefects =
             string.IsNullOrWhiteSpace(configs.GetValueOrDefault(SqlConfig.DeadLetterKey))
-            && FindDefectHandling(configs) is not null
+            && FindDefectHandling(configs) is { Topic: null }
             && !Has(configs, "errors.log.enable", "true");
         _registry = _config.CreateRegistry();
         _input = new(_config.Input, context);

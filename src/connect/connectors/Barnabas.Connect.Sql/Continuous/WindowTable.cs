@@ -42,12 +42,13 @@ internal sealed class WindowTable
         var selected = columns.Select(column =>
             column.Source == ColumnSource.Window ? column.Name : $"c{stored.IndexOf(column)} AS {Database.Quote(column.Name)}"
         );
+        var bounds = Column.WindowBounds.Select(bound => (columns.Find(column => column.Name == bound.Name) ?? bound).Definition);
         _database = database;
         database.Execute(
             $"""
             CREATE TABLE "{Records}" (id INTEGER PRIMARY KEY{definitions});
             CREATE TABLE "{Kept}" (id INTEGER PRIMARY KEY{definitions});
-            CREATE TABLE "{Ranges}" (low INTEGER, high INTEGER, {string.Join(", ", Column.WindowBounds.Select(bound => bound.Definition))});
+            CREATE TABLE "{Ranges}" (low INTEGER, high INTEGER, {string.Join(", ", bounds)});
             CREATE VIEW {Database.Quote(topic)} AS SELECT {string.Join(", ", selected)} FROM "{Ranges}" CROSS JOIN "{Records}" ON id >= low AND id < high
             """
         );

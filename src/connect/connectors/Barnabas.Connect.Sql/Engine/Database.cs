@@ -9,7 +9,11 @@ namespace Barnabas.Connect.Sql.Engine;
 /// <param name="CacheBytes">The size of the page cache, and of a sort before it spills to disk.</param>
 /// <param name="Timeout">The time that SQLite may spend on one run of the query.</param>
 /// <param name="Time">The clock.</param>
-internal sealed record QueryLimits(long CacheBytes, TimeSpan Timeout, TimeProvider Time);
+internal sealed record QueryLimits(long CacheBytes, TimeSpan Timeout, TimeProvider Time)
+{
+    /// <summary>The size of a page. Large ones suit scans and sorts.</summary>
+    public int PageBytes { get; init; } = 16 * 1024;
+}
 
 /// <summary>
 /// A private SQLite database. It spills to files that SQLite unlinks as it opens them, so a killed process leaves none behind. It has no journal: after a
@@ -44,7 +48,7 @@ internal sealed partial class Database : IDisposable
         Check(sqlite3__create_collation_utf8(_handle, Instants.Collation, null, static (_, left, right) => Instants.Compare(left, right)));
         Check(sqlite3_set_authorizer(_handle, (strdelegate_authorizer)Authorize, null));
         sqlite3_progress_handler(_handle, InstructionsPerCheck, _ => MustInterrupt() ? 1 : 0, null);
-        Execute($"PRAGMA page_size=16384; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA cache_size=-{limits.CacheBytes / 1024}; BEGIN");
+        Execute($"PRAGMA page_size={limits.PageBytes}; PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA cache_size=-{limits.CacheBytes / 1024}; BEGIN");
     }
 
     /// <summary>The columns that the prepared queries read. SQLite omits those of <c>USING</c> and <c>NATURAL</c> joins.</summary>
@@ -100,6 +104,15 @@ internal sealed partial class Database : IDisposable
         _spent += _limits.Time.GetElapsedTime(_enteredAt);
         Check(code);
         return code == SQLITE_ROW;
+    }
+
+    /// <summary>Runs a statement of the engine within the time limit of the current run, and returns its rows as text.</summary>
+    public List<string[]> ReadAll(string sql)
+    {
+        List<string[]> rows = [];
+        for (var statement = Prepare(sql); Step(statement); )
+            rows.Add([.. Enumerable.Range(0, sqlite3_column_count(statement)).Select(at => sqlite3_column_text(statement, at).utf8_to_string() ?? "")]);
+        return rows;
     }
 
     public void Dispose()

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Barnabas.Connect.Sql.Tables;
-using static SQLitePCL.raw;
 
 namespace Barnabas.Connect.Sql.Engine;
 
@@ -29,6 +28,9 @@ internal enum Use
 
     /// <summary>Read with a JSON operator.</summary>
     Json = 64,
+
+    /// <summary>Tested for equality.</summary>
+    Equal = 128,
 }
 
 /// <summary>A field, or a value at a JSON path in it, whose path is not empty.</summary>
@@ -61,28 +63,18 @@ internal sealed class QueryProgram
     /// <summary>Reads the program of a query that <see cref="Database.PrepareQuery"/> has accepted. The fields are those of the given tables.</summary>
     public QueryProgram(Database database, string sql, IReadOnlyDictionary<string, List<Column>> tables)
     {
-        var pages = Rows("SELECT rootpage, name FROM sqlite_schema WHERE rootpage > 0").ToDictionary(row => int.Parse(row[0], null), row => row[1]);
-        var program = Rows($"EXPLAIN {sql}");
-        var constants = int.Parse(program[0][3], null);
-        foreach (var row in program[constants..].Concat(program[..constants]))
+        var program = Instruction.Explain(database, sql);
+        var constants = program[0].P2;
+        foreach (var step in program[constants..].Concat(program[..constants]))
         {
-            var (p1, p2) = (int.Parse(row[2], null), int.Parse(row[3], null));
-            if (_jumps.Remove(int.Parse(row[0], null), out var branches))
+            if (_jumps.Remove(step.Address, out var branches))
                 branches.ForEach(branch => _registers[branch.Key] = branch.Value.Or(At(branch.Key)));
-            if (row[1] == "OpenRead" && pages.TryGetValue(p2, out var table))
+            if (step.Table is { } table)
             {
                 foreach (var (index, column) in tables.GetValueOrDefault(table, []).Index())
-                    _cells[(p1, index)] = new([new(table, column.Field)], column.Type == ColumnType.Timestamp ? TimeUseOf(column) : Use.None);
+                    _cells[(step.P1, index)] = new([new(table, column.Field)], column.Type == ColumnType.Timestamp ? Use.Time : Use.None);
             }
-            Follow(row[1], p1, p2, int.Parse(row[4], null), row[5], int.Parse(row[6], null));
-        }
-
-        List<string[]> Rows(string text)
-        {
-            List<string[]> rows = [];
-            for (var statement = database.Prepare(text); database.Step(statement); )
-                rows.Add([.. Enumerable.Range(0, sqlite3_column_count(statement)).Select(at => sqlite3_column_text(statement, at).utf8_to_string() ?? "")]);
-            return rows;
+            Follow(step.Opcode, step.P1, step.P2, step.P3, step.P4, step.P5);
         }
     }
 
@@ -96,9 +88,6 @@ internal sealed class QueryProgram
 
     /// <summary>Whether the query reads a function such as <c>json_each</c>, which gives one record several rows.</summary>
     public bool ExpandsRows { get; private set; }
-
-    // Window bounds have no collation that would read other notations.
-    private static Use TimeUseOf(Column column) => Use.Time | (column.Source == ColumnSource.Window ? Use.OtherNotation : Use.None);
 
     private static Operand OfText(string text) =>
         new(
@@ -122,6 +111,9 @@ internal sealed class QueryProgram
                 break;
             case "Lt" or "Le" or "Gt" or "Ge":
                 Rank(At(p1), At(p3));
+                break;
+            case "Eq" or "Ne":
+                Mark(At(p1).Or(At(p3)), Use.Equal);
                 break;
             case "SorterOpen" or "OpenEphemeral" when p4.StartsWith("k(", StringComparison.Ordinal):
                 _sortKeys[p1] = int.Parse(p4[2..].Split(',', ')')[0], null);

@@ -73,11 +73,17 @@ internal sealed partial record Column(string Name, ColumnType Type, ColumnSource
 
     public string TypeName => Type.ToString().ToUpperInvariant();
 
-    /// <summary>The definition in CREATE TABLE. Window bounds have no collation, because it would slow down every GROUP BY that names them.</summary>
+    /// <summary>Whether a time is sorted as text. The collation would slow down every GROUP BY of a window bound, which has only one notation.</summary>
+    public bool LacksCollation { get; init; }
+
+    /// <summary>Whether no value makes a JSON operator fail.</summary>
+    public bool HoldsOnlyJson => Nested is not null || this is { Type: ColumnType.Json, Source: ColumnSource.Field or ColumnSource.Headers };
+
+    /// <summary>The definition in CREATE TABLE.</summary>
     public string Definition =>
         $"{Database.Quote(Name)} {TypeName}"
         + (Type is ColumnType.Timestamp or ColumnType.Json ? " TEXT" : "")
-        + (Type == ColumnType.Timestamp && Source != ColumnSource.Window ? $" COLLATE {Instants.Collation}" : "");
+        + (Type == ColumnType.Timestamp && !LacksCollation ? $" COLLATE {Instants.Collation}" : "");
 
     public static Column Metadata(ColumnSource source) => AllMetadata.First(column => column.Source == source);
 

@@ -45,6 +45,7 @@ internal sealed class ColumnInference(string sql, IReadOnlyList<Column> declared
         );
         var metadata = Metadata
             .Select(column => IsPayload(column) && UseOf(column.Name).HasFlag(Use.Number) ? column with { Type = ColumnType.Real } : column)
+            .Select(column => column with { LacksCollation = column.Source == ColumnSource.Window && (UseOf(column.Name) & (Use.Rank | Use.Equal)) == 0 })
             .ToList();
         foreach (var column in declared)
         {
