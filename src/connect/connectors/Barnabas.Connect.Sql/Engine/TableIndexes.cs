@@ -33,7 +33,8 @@ internal static class TableIndexes
 
         void AddStatistics(string table, string? index, string hint) =>
             database.Execute(
-                $"INSERT INTO sqlite_stat1 VALUES ('{table}', {(index is null ? "NULL" : $"'{index}'")}, '{Math.Max(countOf(table), MinRows)}{hint}'); ANALYZE sqlite_schema"
+                $"INSERT INTO sqlite_stat1 VALUES ('{table}', {(index is null ? "NULL" : $"'{index}'")}, '{Math.Max(countOf(table), MinRows)}{hint}');"
+                    + "ANALYZE sqlite_schema"
             );
     }
 }
