@@ -52,7 +52,9 @@ public sealed class SessionTests
         await using var console = await StartWithBobAsync();
         using var events = await FollowAsync(console, await console.SignInAsync("bob"));
         await console.SetBobAsync(null);
-        Assert.Contains("Sign in again", await events.ReadToEndAsync(), StringComparison.Ordinal);
+
+        // The broker closes the user's connections, and the console revalidates the session. Either can be first.
+        Assert.Matches("Authentication failed|Sign in again", await events.ReadToEndAsync());
     }
 
     [Fact]

@@ -51,6 +51,14 @@ public sealed class ListenerTests
     }
 
     [Fact]
+    public void Required_client_certificates_need_a_trust_store()
+    {
+        var settings = new RegistrySettings(RegistryApi.Properties("listeners=https://localhost:0", "ssl.client.authentication=REQUIRED"));
+        var error = Assert.Throws<ConfigException>(() => Rest.RestOptions.Read(settings, TimeProvider.System, NullLogger.Instance));
+        Assert.Contains("needs a trust store", error.Message);
+    }
+
+    [Fact]
     public void An_allowed_host_must_not_be_a_URL() => Assert.Throws<ConfigException>(() => HostPolicy.Parse(["https://a.example"], []));
 
     [Theory]

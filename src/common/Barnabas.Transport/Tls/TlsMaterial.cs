@@ -32,8 +32,6 @@ internal sealed record TlsMaterial(
         var ciphers = TlsNames.Ciphers(settings.CipherSuites);
         var protocols = TlsNames.Protocols(settings.EnabledProtocols, ciphers, warnings);
         var trusted = KeyStoreReader.ReadTrust(settings.TrustStore, warnings);
-        if (trusted is null && settings.ClientAuth != ClientAuth.None)
-            warnings.Add("ssl.truststore.location is not set, so client certificates from every CA that the system trusts are accepted");
         var certificate = KeyStoreReader.ReadKey(settings.KeyStore) is { } key ? ContextOf(key.Leaf, key.Chain, CaListOf(settings, trusted)) : null;
         return new TlsMaterial(settings, certificate, new CertificateValidator(trusted, settings.Properties, time), protocols, ciphers, warnings, stamp);
     }

@@ -83,6 +83,17 @@ public sealed class TlsSettings
 
     internal bool ChecksHostName { get; }
 
+    /// <summary>Returns these settings if a listener may use them. A client's file can also have <c>ssl.client.auth</c>, which has no effect there.</summary>
+    /// <param name="prefix">The prefix that the listener's keys need.</param>
+    /// <exception cref="TlsException">The listener would accept client certificates from the system's CAs.</exception>
+    internal TlsSettings ForListener(string prefix = "") =>
+        ClientAuth != ClientAuth.None && TrustStore.IsEmpty
+            ? throw new TlsException(
+                "A listener that requests client certificates needs a trust store, because anyone can get a certificate from a public CA. "
+                    + $"Set {prefix}ssl.truststore.location to the certificates of the CA that issues them"
+            )
+            : this;
+
     private static string[] List(string? text) => text is null ? [] : text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 }
 

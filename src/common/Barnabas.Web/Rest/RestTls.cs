@@ -32,7 +32,8 @@ internal static class RestTls
             return null;
         try
         {
-            var context = new TlsContext(new TlsSettings(name => ConfigDefinitions.Broker.TextOf(all, prefix, name)), time, logger);
+            var settings = new TlsSettings(name => ConfigDefinitions.Broker.TextOf(all, prefix, name));
+            var context = new TlsContext(listens ? settings.ForListener(prefix) : settings, time, logger);
             if (listens && !context.HasCertificate)
                 throw new ConfigException(
                     $"An https listener needs a certificate: set {own}ssl.keystore.location, or {own}ssl.keystore.type=PEM with "

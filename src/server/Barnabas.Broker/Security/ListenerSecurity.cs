@@ -144,13 +144,13 @@ internal sealed class ListenerSecurity
         );
 
     private TlsSettings TlsSettingsOf(ListenerConfig own) =>
-        new(key =>
+        new TlsSettings(key =>
             // On SASL_SSL listeners, only the listener-prefixed ssl.client.auth applies (KIP-684).
             key == "ssl.client.auth"
             && _endpoint.SecurityProtocol == SecurityProtocol.SaslSsl
                 ? own.OwnText(key)
                 : own.Text(key)
-        );
+        ).ForListener();
 
     private string? TryChange(Action change)
     {
@@ -199,7 +199,10 @@ internal sealed class ListenerSecurity
                 maxReauth,
                 () => new ScramServer(scram, (user, isToken) => ScramCredentials.Find(_metadata.Image, scram, user, isToken, tokenSecret)),
                 name => name
-            );
+            )
+            {
+                HasLogin = (name, isToken) => ScramCredentials.Exists(_metadata.Image, scram, name, isToken),
+            };
         return mechanism switch
         {
             SaslMechanisms.Plain => PlainOf(own, maxReauth),
@@ -219,7 +222,10 @@ internal sealed class ListenerSecurity
                 _logger,
                 $"Listener {own.ListenerName} rejects every PLAIN login: it has no PlainLoginModule with user_NAME options"
             );
-        return new SaslServerFactory(SaslMechanisms.Plain, maxReauth, () => new PlainServer(user => users.GetValueOrDefault(user)), name => name);
+        return new SaslServerFactory(SaslMechanisms.Plain, maxReauth, () => new PlainServer(user => users.GetValueOrDefault(user)), name => name)
+        {
+            HasLogin = (name, _) => users.ContainsKey(name),
+        };
     }
 
     private SaslServerFactory OAuthOf(ListenerConfig own, TimeSpan? maxReauth)

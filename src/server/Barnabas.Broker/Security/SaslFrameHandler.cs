@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Security;
 
 /// <summary>
 /// Authenticates connections on a SASL listener. Before authentication, only ApiVersions, SaslHandshake and SASL tokens are allowed. Afterwards, all requests
-/// pass through until the session expires (KIP-43, KIP-152, KIP-368).
+/// pass through until the session expires (KIP-43, KIP-152, KIP-368), or its credential is deleted.
 /// </summary>
 internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> listener, TimeProvider time, ILogger logger) : IFrameHandler
 {
@@ -37,10 +37,10 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         {
             if (KeyOf(frame) != ApiKey.SaslHandshake)
             {
-                if (session.ExpiresTimestamp is not { } end || time.GetTimestamp() < end)
+                if (FindEndReason(session) is not { } reason)
                     return inner.HandleAsync(connection, frame);
                 frame.Dispose();
-                throw new FrameException("the session expired without re-authentication (connections.max.reauth.ms)");
+                throw new FrameException(reason);
             }
             if (time.GetElapsedTime(session.AuthenticatedTimestamp) < MinReauthInterval)
             {
@@ -79,6 +79,12 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         (connection.Session as SaslSession)?.Release();
         inner.OnClosed(connection);
     }
+
+    private string? FindEndReason(SaslSession session) =>
+        session.ExpiresTimestamp is { } end && time.GetTimestamp() >= end ? "the session expired without re-authentication (connections.max.reauth.ms)"
+        : listener().Find(session.Mechanism!)?.HasLogin?.Invoke(session.LoginName, session.IsTokenAuthenticated) == false
+            ? $"the credential of {session.Principal} was deleted"
+        : null;
 
     private ValueTask<IOutgoingFrame?> Handshake(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> frame)
     {

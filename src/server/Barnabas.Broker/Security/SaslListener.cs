@@ -20,7 +20,16 @@ internal sealed record SaslListener
 
     public JwksValidator? Jwks => Find(SaslMechanisms.OAuthBearer)?.Jwks;
 
-    public SaslServerFactory? Find(string mechanism) => Mechanisms.FirstOrDefault(m => m.Mechanism == mechanism);
+    // Called for every request, so it allocates nothing.
+    public SaslServerFactory? Find(string mechanism)
+    {
+        for (var i = 0; i < Mechanisms.Count; i++)
+        {
+            if (Mechanisms[i].Mechanism == mechanism)
+                return Mechanisms[i];
+        }
+        return null;
+    }
 }
 
 /// <summary>One mechanism of a listener.</summary>
@@ -32,4 +41,7 @@ internal sealed record SaslServerFactory(string Mechanism, TimeSpan? MaxReauth, 
 {
     /// <summary>The validator whose keys the listener keeps fresh while it uses this mechanism; null if there is none.</summary>
     public JwksValidator? Jwks { get; init; }
+
+    /// <summary>Returns whether a user, or a delegation token if the flag is set, still exists. Null if another system keeps the users.</summary>
+    public Func<string, bool, bool>? HasLogin { get; init; }
 }

@@ -1,6 +1,7 @@
 using Barnabas.Broker.Requests;
 using Barnabas.Protocol.Acls;
 using Barnabas.Transport.Sasl;
+using Barnabas.Transport.Sasl.Scram;
 
 namespace Barnabas.Broker.Security;
 
@@ -21,6 +22,9 @@ internal sealed class SaslSession() : ClientSession(KafkaPrincipal.Anonymous)
 
     /// <summary>The negotiated mechanism.</summary>
     public string? Mechanism { get; private set; }
+
+    /// <summary>The user or the delegation token that the client logged in with.</summary>
+    public string LoginName { get; private set; } = "";
 
     /// <summary>The exchange in progress, or null before the handshake.</summary>
     public ISaslServer? Server { get; private set; }
@@ -49,6 +53,7 @@ internal sealed class SaslSession() : ClientSession(KafkaPrincipal.Anonymous)
     {
         Principal = principal;
         IsTokenAuthenticated = Server!.IsTokenAuthenticated;
+        LoginName = Server is ScramServer scram ? scram.LoginName : Server.AuthorizationId;
         AuthenticatedTimestamp = timestamp;
         ExpiresTimestamp = expiresTimestamp;
         IsReauthenticating = false;

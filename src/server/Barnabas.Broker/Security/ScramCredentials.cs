@@ -18,6 +18,9 @@ internal static class ScramCredentials
             ? new ScramCredential(record.Salt, record.StoredKey, record.ServerKey, record.Iterations)
         : null;
 
+    public static bool Exists(MetadataImage image, ScramMechanism mechanism, string user, bool isToken) =>
+        isToken ? image.DelegationTokens.Tokens.ContainsKey(user) : image.Scram.Credentials.ContainsKey((mechanism.Type, user));
+
     /// <summary>Returns the credential of a delegation token. The token authenticates as its owner, with its HMAC as the password (KIP-48).</summary>
     private static ScramCredential? FindToken(MetadataImage image, ScramMechanism mechanism, string tokenId, string? tokenSecret)
     {

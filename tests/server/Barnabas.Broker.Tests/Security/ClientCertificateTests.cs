@@ -49,13 +49,23 @@ public sealed class ClientCertificateTests
             StringComparison.Ordinal
         );
 
-    private Task<TestBroker> StartAsync(string key, string value) =>
+    [Theory]
+    [InlineData("required")]
+    [InlineData("requested")]
+    public async Task Client_auth_without_a_trust_store_fails_startup(string value) =>
+        Assert.Contains(
+            "needs a trust store",
+            (await Assert.ThrowsAsync<ConfigException>(() => StartAsync("ssl.client.auth", value, hasTrustStore: false))).Message,
+            StringComparison.Ordinal
+        );
+
+    private Task<TestBroker> StartAsync(string key, string value, bool hasTrustStore = true) =>
         Brokers.StartAsync([
             ("listeners", "SSL://localhost:0,CONTROLLER://localhost:0"),
             ("advertised.listeners", "SSL://localhost:0"),
             ("inter.broker.listener.name", "SSL"),
             ("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,SSL:SSL"),
-            .. Trust(),
+            .. hasTrustStore ? Trust() : [],
             .. Identity(),
             (key, value),
         ]);

@@ -321,6 +321,26 @@ public sealed class SaslListenerTests
             Assert.Empty(await carol.ListTopicsAsync());
         await using var alice = Admin(broker, SaslOptions.ForUser("PLAIN", "alice", "alice-secret"));
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await Assert.ThrowsAsync<KafkaException>(() => alice.ListTopicsAsync())).ErrorCode);
+
+        // This is alice's connection from before the change.
+        await client.SendAsync(new MetadataRequest { Topics = [] }, 12);
+        Assert.Null(await client.ReceiveFrameAsync());
+    }
+
+    [Fact]
+    public async Task Deleting_a_SCRAM_user_closes_its_open_connections()
+    {
+        await using var broker = await StartAsync();
+        await using var admin = Admin(broker, SaslOptions.ForUser("PLAIN", "admin", "admin-secret"));
+        await admin.AlterUserScramCredentialsAsync([UserScramCredentialAlteration.Set("bob", ScramMechanismType.ScramSha256, 4096, "bob-secret")]);
+        await Wait.UntilAsync(async () => (await admin.DescribeUserScramCredentialsAsync(["bob"]))["bob"].Error is null);
+        await using var bob = Admin(broker, SaslOptions.ForUser("SCRAM-SHA-256", "bob", "bob-secret"));
+        await bob.ListTopicsAsync();
+
+        await admin.AlterUserScramCredentialsAsync([UserScramCredentialAlteration.Delete("bob", ScramMechanismType.ScramSha256)]);
+        await Wait.UntilAsync(async () => (await admin.DescribeUserScramCredentialsAsync(["bob"]))["bob"].Error is not null);
+
+        Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await Assert.ThrowsAsync<KafkaException>(() => bob.ListTopicsAsync())).ErrorCode);
     }
 
     [Fact]

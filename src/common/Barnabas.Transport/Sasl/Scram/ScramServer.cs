@@ -22,6 +22,9 @@ public sealed class ScramServer(ScramMechanism mechanism, Func<string, bool, Scr
     /// <inheritdoc/>
     public string AuthorizationId => _credential?.TokenOwner ?? _user;
 
+    /// <summary>The name that the client logged in with: a user, or the ID of a delegation token.</summary>
+    public string LoginName => _user;
+
     /// <inheritdoc/>
     public DateTimeOffset? ExpiresAt => _credential?.ExpiresAt;
 
