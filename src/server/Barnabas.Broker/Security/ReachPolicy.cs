@@ -25,6 +25,9 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
     public IEnumerable<string> QuorumHosts =>
         config.QuorumVoters.Select(voter => voter.Host).Concat(config.QuorumBootstrapServers.Select(server => server.Host));
 
+    /// <summary>Whether the broker's listeners are more secure than a PLAINTEXT controller listener.</summary>
+    public bool IsBrokerSecured => IsWeakerThanBroker(Protection.None);
+
     /// <summary>Returns the restriction of a listener, or null if it serves everyone who can connect.</summary>
     public ListenerReach? Of(Endpoint listener)
     {
@@ -51,7 +54,7 @@ internal sealed class ReachPolicy(BrokerConfig config, bool isImage)
 
         // A broker's file does not show whether a TLS listener of its controllers requires certificates.
         var name = config.ControllerListenerNames[0];
-        if (config.ListenerSecurityProtocolMap[name] == SecurityProtocol.Plaintext && IsWeakerThanBroker(Protection.None))
+        if (config.ListenerSecurityProtocolMap[name] == SecurityProtocol.Plaintext && IsBrokerSecured)
         {
             throw new ConfigException(
                 $"This broker is secured, but its controller listener {name} is PLAINTEXT, where any client can change topics, ACLs and credentials. "

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using Barnabas.Broker.Security;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Authorizer;
 using Barnabas.Metadata.Formatting;
@@ -16,6 +17,7 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
     private const uint GeneratedIds = 9_990_000;
 
     private const string Mechanisms = "sasl.enabled.mechanisms";
+    private const string OpenController = "CONTROLLER:PLAINTEXT";
 
     // The settings with which a broker protects its metadata in ZooKeeper. Without them, ZooKeeper lets any client change it.
     private static readonly string[] ZooKeeperProtections = ["zookeeper.set.acl", "zookeeper.ssl.client.enable"];
@@ -83,6 +85,7 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
     /// ZooKeeper did so too, and only if the deployment needs a shared controller.
     /// </summary>
     /// <returns>False if the broker uses the stand-in, or can use neither. The configuration is rejected later in that case.</returns>
+    /// <exception cref="HostException">The stand-in would bypass the broker's security.</exception>
     private async Task<bool> RunsAloneAsync(ContainerSetup setup, BrokerConfig config, LogDirStatus stored, CancellationToken cancellation)
     {
         var servers = LegacyProperties.ZooKeeperServers(setup.Properties);
@@ -103,13 +106,26 @@ internal sealed class ContainerQuorum(SingleZooKeeper zooKeeper, ZooKeeperProbe 
                 return true;
         }
         if (canShare)
+            CheckOpenController(setup, config, string.Join(',', servers));
+        return false;
+    }
+
+    // The stand-in may be the weakest way into the cluster only if the user has chosen that, in the same words as for any other controller.
+    private static void CheckOpenController(ContainerSetup setup, BrokerConfig config, string servers)
+    {
+        var problem = $"The controller at {servers} accepts unauthenticated connections, and any client that reaches it can change credentials and topics";
+        var isChosen = ListenerText
+            .Split(setup.Properties.GetValueOrDefault(ListenerText.ProtocolMap))
+            .Contains(OpenController, StringComparer.OrdinalIgnoreCase);
+        var deniesAnonymous = AuthorizerOptions.Read(config) is { AllowsWithoutAcls: false } acls && !acls.SuperUsers.Contains(ZooKeeperFile.Anonymous);
+        if (!isChosen && (deniesAnonymous || new ReachPolicy(config, isImage: true).IsBrokerSecured))
         {
-            setup.Warnings.Add(
-                $"The controller at {string.Join(',', servers)} accepts unauthenticated connections, as ZooKeeper did, and any client that reaches it can "
-                    + "change credentials and topics. Do not publish its port, or use KRaft settings with a secured controller listener"
+            throw new HostException(
+                $"{problem}, although this broker is secured. Use KRaft settings with a secured controller listener. If only trusted containers can reach "
+                    + $"that port, add {OpenController} to {ListenerText.ProtocolMap} instead"
             );
         }
-        return false;
+        setup.Warnings.Add($"{problem}. Do not publish its port");
     }
 
     private static bool CanShare(ContainerSetup setup, BrokerConfig config) =>

@@ -68,6 +68,20 @@ public sealed class ContainerQuorumTests
         Assert.Equal(usesStandIn, !(await ResolveAsync(9092, $"{Sasl}\n{variables}")).IsController);
     }
 
+    [Theory]
+    [InlineData(Sasl + "\nKAFKA_LISTENERS=SASL_PLAINTEXT://localhost:9092\nKAFKA_INTER_BROKER_LISTENER_NAME=SASL_PLAINTEXT", "SASL_PLAINTEXT")]
+    [InlineData(Secured, "PLAINTEXT")]
+    public async Task A_broker_that_rejects_anonymous_clients_uses_the_stand_in_only_by_explicit_choice(string variables, string protocol)
+    {
+        await using var standIn = await StartStandInAsync();
+        var replicated = $"{variables}\nKAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN\nKAFKA_DEFAULT_REPLICATION_FACTOR=2";
+
+        var error = await Assert.ThrowsAsync<HostException>(() => ResolveAsync(9092, replicated));
+        Assert.Contains("add CONTROLLER:PLAINTEXT", error.Message, StringComparison.Ordinal);
+        var chosen = await ResolveAsync(9092, $"{replicated}\nKAFKA_LISTENER_SECURITY_PROTOCOL_MAP={protocol}:{protocol},CONTROLLER:PLAINTEXT");
+        Assert.False(chosen.IsController);
+    }
+
     [Fact]
     public async Task A_SASL_broker_joins_an_existing_cluster_unless_it_protects_its_metadata()
     {
@@ -96,6 +110,7 @@ public sealed class ContainerQuorumTests
             KAFKA_INTER_BROKER_LISTENER_NAME=SASL_PLAINTEXT
             KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256
             KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL=SCRAM-SHA-256
+            KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT
             """;
         await using var standIn = await StartStandInAsync(hasController: false);
 
