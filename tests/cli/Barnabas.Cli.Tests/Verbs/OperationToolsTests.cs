@@ -140,6 +140,30 @@ public sealed class OperationToolsTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
+    public async Task Streams_application_reset_keeps_the_state_if_an_input_topic_is_missing()
+    {
+        await CreateAsync("typo-store-changelog", 1);
+        var run = await broker.RunAsync("kafka-streams-application-reset", "--application-id", "typo", "--input-topics", "inptu");
+
+        Assert.Equal(1, run.Status);
+        Assert.Contains("not found: inptu", run.Error, StringComparison.Ordinal);
+        Assert.Contains("typo-store-changelog", await OutAsync("kafka-topics", "--list"));
+    }
+
+    [Theory]
+    [InlineData("plant.a")]
+    [InlineData("plant.a,plant.b")]
+    [InlineData("__consumer_offset.*")]
+    public async Task Deleting_topics_selects_neither_a_similar_name_nor_an_internal_topic(string selection)
+    {
+        await OutAsync("kafka-topics", "--create", "--if-not-exists", "--topic", "plant-a");
+        await OutAsync("kafka-consumer-groups", "--reset-offsets", "--group", "plant", "--topic", "plant-a", "--to-earliest", "--execute");
+
+        Assert.Equal(1, (await broker.RunAsync("kafka-topics", "--delete", "--topic", selection)).Status);
+        Assert.Equal("__consumer_offsets\nplant-a\n", await OutAsync("kafka-topics", "--list", "--topic", "plant-a,__consumer_offsets"));
+    }
+
+    [Fact]
     public async Task The_jmx_tool_reads_metrics_by_Kafka_MBean_name()
     {
         await using var node = await TestBroker.StartAsync(

@@ -30,6 +30,9 @@ public sealed class StreamsGroupsVerbTests(BrokerFixture broker) : IClassFixture
         Assert.Equal(ErrorCode.None, (await HeartbeatAsync(0)).ErrorCode);
         Assert.Equal("app\n", (await broker.RunAsync(Tool, "--list")).Out);
         Assert.Equal("GROUP           STATE\napp             Stable\n", (await broker.RunAsync(Tool, "--list", "--state", "stable")).Out);
+        var whileActive = await broker.RunAsync("kafka-streams-application-reset", "--application-id", "app");
+        Assert.Equal(1, whileActive.Status);
+        Assert.Contains("is still active", whileActive.Error, StringComparison.Ordinal);
 
         var state = await broker.RunAsync(Tool, "--describe", "--group", "app", "--state", "--verbose");
         Assert.Matches(

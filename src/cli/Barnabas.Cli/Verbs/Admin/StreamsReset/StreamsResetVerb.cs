@@ -71,16 +71,27 @@ internal sealed class StreamsResetVerb : Verb
             context.Out.WriteLine("----Dry run displays the actions which will be performed when running Streams Reset Tool----");
         await using var admin = ToolClients.Admin(context, options, _server, options.Has(_oldConfig) ? _oldConfig : _config);
         var group = options.Required(_application);
-        await EnsureInactiveAsync(context, admin, group, options.Has(_force));
         var topics = (await admin.ListTopicsAsync(includeInternal: true, cancellationToken: context.Stop))
             .Select(t => t.Name)
             .ToHashSet(StringComparer.Ordinal);
-        var status = await ResetAsync(context, admin, options, group, topics, isDry);
-        await DeleteInternalAsync(context, admin, options, group, topics, isDry);
-        return status;
+
+        // State that is deleted while its input is not reset is never rebuilt, so everything is checked before the first change.
+        var (inputs, intermediates) = (List(options.ValueOf(_inputs)), List(options.ValueOf(_intermediates)));
+        if (inputs.Concat(intermediates).Except(topics).ToList() is { Count: > 0 } missing)
+            throw new VerbException($"ERROR: Nothing was changed, because these topics are not found: {string.Join(", ", missing)}");
+        var groups = await admin.ListGroupsAsync([], [], cancellationToken: context.Stop);
+        var internals = FindInternal(options, group, topics, groups);
+        if (groups.Any(one => one.GroupId == group && Is(one.Type, "streams") && !Is(one.State, "empty")))
+            throw new VerbException($"ERROR: Streams group '{group}' is still active. Stop all application instances before running the reset tool.");
+        await EnsureInactiveAsync(context, admin, group, options.Has(_force), isDry);
+        await ResetAsync(context, admin, options, group, inputs, intermediates);
+        await DeleteInternalAsync(context, admin, options, internals);
+        return 0;
+
+        static bool Is(string? text, string expected) => expected.Equals(text, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static async Task EnsureInactiveAsync(VerbContext context, AdminClient admin, string group, bool isForced)
+    private static async Task EnsureInactiveAsync(VerbContext context, AdminClient admin, string group, bool isForced, bool isDry)
     {
         var described = (await admin.DescribeConsumerGroupsAsync([group], cancellationToken: context.Stop))[group];
         if (described.Error is { ErrorCode: ErrorCode.GroupIdNotFound } || described.Error is null && described.Value.Members.Count == 0)
@@ -95,54 +106,43 @@ internal sealed class StreamsResetVerb : Verb
                     + $"You can use option '--force' to remove active members from the group."
             );
         context.Out.WriteLine($"Force deleting all active members in the group: {group}");
+        if (isDry)
+            return;
         foreach (var outcome in (await admin.RemoveMembersFromGroupAsync(group, null, cancellationToken: context.Stop)).Values)
             _ = outcome.Value;
     }
 
-    private async Task<int> ResetAsync(VerbContext context, AdminClient admin, ArgumentSet options, string group, HashSet<string> topics, bool isDry)
+    private async Task ResetAsync(VerbContext context, AdminClient admin, ArgumentSet options, string group, List<string> inputs, List<string> intermediates)
     {
-        var inputs = Existing(context, options, _inputs, "input", topics);
-        var intermediates = Existing(context, options, _intermediates, "intermediate", topics);
-        var isMissing = inputs.IsMissing || intermediates.IsMissing;
-        List<string> found = [.. inputs.Found, .. intermediates.Found];
+        List<string> found = [.. inputs, .. intermediates];
         if (found.Count == 0)
-            return isMissing ? 1 : 0;
+            return;
         var partitions = (await admin.DescribeTopicsAsync(found, cancellationToken: context.Stop))
             .SelectMany(t => t.Value.Value.Partitions.Select(p => new TopicPartition(t.Key, p.Partition)))
             .ToList();
         var first = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Earliest);
         var last = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Latest);
-        var reset = partitions.FindAll(p => inputs.Found.Contains(p.Topic));
+        var reset = partitions.FindAll(p => inputs.Contains(p.Topic));
         var targetOffsets = reset.Count == 0 ? [] : await TargetOffsetsAsync(context, admin, options, group, reset, first, last);
         if (reset.Count > 0)
-            context.Out.WriteLine($"Reset-offsets for input topics [{string.Join(", ", inputs.Found)}]");
+            context.Out.WriteLine($"Reset-offsets for input topics [{string.Join(", ", inputs)}]");
         foreach (var partition in reset)
         {
             targetOffsets[partition] = Math.Clamp(targetOffsets[partition], first[partition], last[partition]);
             context.Out.WriteLine($"Topic: {partition.Topic} Partition: {partition.Partition} Offset: {targetOffsets[partition]}");
         }
-        if (intermediates.Found.Count > 0)
-            context.Out.WriteLine($"Seek-to-end for intermediate topics [{string.Join(", ", intermediates.Found)}]");
+        if (intermediates.Count > 0)
+            context.Out.WriteLine($"Seek-to-end for intermediate topics [{string.Join(", ", intermediates)}]");
         foreach (var partition in partitions.Except(reset))
             targetOffsets[partition] = last[partition];
-        if (isDry)
-            return isMissing ? 1 : 0;
+        if (options.Has(_dryRun))
+            return;
         foreach (
             var outcome in (
                 await admin.AlterGroupOffsetsAsync(group, targetOffsets.ToDictionary(w => w.Key, w => new OffsetAndMetadata(w.Value)), null, context.Stop)
             ).Values
         )
             _ = outcome.Value;
-        return isMissing ? 1 : 0;
-    }
-
-    private static (List<string> Found, bool IsMissing) Existing(VerbContext context, ArgumentSet options, Argument option, string kind, HashSet<string> topics)
-    {
-        var named = List(options.ValueOf(option));
-        var missing = named.Where(t => !topics.Contains(t)).ToList();
-        if (missing.Count > 0)
-            context.Error.WriteLine($"Following {kind} topics are not found, skipping them\n{string.Join("\n", missing.Select(t => $"Topic: {t}"))}");
-        return (named.FindAll(topics.Contains), missing.Count > 0);
     }
 
     private async Task<Dictionary<TopicPartition, long>> TargetOffsetsAsync(
@@ -185,7 +185,7 @@ internal sealed class StreamsResetVerb : Verb
         return partitions.ToDictionary(p => p, p => found[p] >= 0 ? found[p] : last[p]);
     }
 
-    private async Task DeleteInternalAsync(VerbContext context, AdminClient admin, ArgumentSet options, string group, HashSet<string> topics, bool isDry)
+    private List<string> FindInternal(ArgumentSet options, string group, HashSet<string> topics, IEnumerable<GroupListing> groups)
     {
         var own = topics
             .Where(t =>
@@ -200,7 +200,7 @@ internal sealed class StreamsResetVerb : Verb
             .Order(StringComparer.Ordinal)
             .ToList();
         // Keep the topics of applications whose id starts with this one, such as orders-v2 for orders. Kafka deletes them too.
-        var others = (await admin.ListGroupsAsync([], [], cancellationToken: context.Stop))
+        var others = groups
             .Select(g => g.GroupId + "-")
             .Where(prefix => prefix.StartsWith(group + "-", StringComparison.Ordinal) && prefix.Length > group.Length + 1)
             .ToList();
@@ -211,11 +211,15 @@ internal sealed class StreamsResetVerb : Verb
                 $"Invalid topic specified in '--internal-topics': {foreign} is not an internal topic of {group}. "
                     + $"Ensure that the topics specified are all internal topics. Do a dry run without '--internal-topics' to list all of them."
             );
-        var toDelete = named.Count > 0 ? named : own;
+        return named.Count > 0 ? named : own;
+    }
+
+    private async Task DeleteInternalAsync(VerbContext context, AdminClient admin, ArgumentSet options, List<string> toDelete)
+    {
         if (toDelete.Count == 0)
             return;
-        context.Out.WriteLine($"Deleting {(named.Count > 0 ? "" : "inferred ")}internal topics [{string.Join(", ", toDelete)}]");
-        if (isDry)
+        context.Out.WriteLine($"Deleting {(options.Has(_internals) ? "" : "inferred ")}internal topics [{string.Join(", ", toDelete)}]");
+        if (options.Has(_dryRun))
             return;
         foreach (var (topic, outcome) in await admin.DeleteTopicsAsync(toDelete, cancellationToken: context.Stop))
         {

@@ -131,14 +131,20 @@ internal sealed class TopicsVerb : Verb
             _ = outcome.Value;
     }
 
-    /// <summary>Finds the topics to alter or delete. An exact name match wins, because dots in the name would otherwise act as regex wildcards.</summary>
+    /// <summary>
+    /// Finds the topics to alter or delete. A name, or a list of names, is literal: as wildcards, its dots would select other topics. A pattern never selects
+    /// an internal topic.
+    /// </summary>
     private async Task<List<string>> FindTargetsAsync(VerbContext context, AdminClient admin, ArgumentSet options)
     {
         var name = options.Required(_all.Topic);
         var topics = await FindAsync(context, admin, name, excludeInternal: false);
+        var names = new TopicFilter(name).Alternatives.Split('|');
+        var isLiteral = names.All(one => one.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-'));
+        topics.RemoveAll(topic => !names.Contains(topic) && (isLiteral || TopicFilter.IsInternal(topic)));
         if (topics.Count == 0 && name.Length > 0 && !options.Has(_all.IfExists))
             throw new VerbException($"Topic '{name}' does not exist as expected").Because(FailureCause.TopicNotListed);
-        return topics.Contains(name) ? [name] : topics;
+        return topics;
     }
 
     private static Dictionary<string, string?> ReadConfigs(IReadOnlyList<string> settings)
