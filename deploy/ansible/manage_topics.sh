@@ -12,17 +12,16 @@ service=/usr/local/lib/barnabas-service/barnabas-service
 # The arguments become part of a shell command.
 case $2$3$4 in *[\'{]*) echo "${self##*/}: an argument contains a quote or a brace" >&2; exit 2 ;; esac
 case $1-$# in
-  # With two replicas, the cluster's min.insync.replicas=2 would reject acks=all writes during every restart.
   create-1) action='for topic in sensor-data test-topic replicated-topic sensor-stream sensor-filtered sensor-alerts critical-alerts; do
-    $topics --create --if-not-exists --topic $topic --partitions 3 --replication-factor $replicas --config min.insync.replicas=1 || exit; done' ;;
+    $topics --create --if-not-exists --topic $topic --partitions 3 || exit; done' ;;
   create-[234]) action="\$topics --create --topic '$2' --partitions '${3:-3}' ${4:+--replication-factor '$4'}" ;;
   list-1) action='$topics --list' ;;
   describe-1) action='$topics --describe' ;;
   describe-2) action="\$topics --describe --topic '$2'" ;;
   *) sed -n '2s/^# //p' "$self" >&2; exit 2 ;;
 esac
-if [ -z "$HOSTS" ] && grep -qsx INSTALLER=script /etc/default/barnabas-service; then exec env topics="$service topics" replicas=1 sh -c "$action"; fi
-prelude="replicas={{ [groups['kafka'] | length, 2] | min }}; topics='$service topics'
+if [ -z "$HOSTS" ] && grep -qsx INSTALLER=script /etc/default/barnabas-service; then exec env topics="$service topics" sh -c "$action"; fi
+prelude="topics='$service topics'
 [ -x $service ] || topics='/opt/barnabas/bin/kafka-topics.sh --bootstrap-server {{ ansible_host }}:9092'
 [ ! -x $service ] || $service status > /dev/null || { [ \$? = 3 ] && exit 99 || exit 98; }"
 run() { output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; exec 2>&1; $action" "$@"); status=$?; }

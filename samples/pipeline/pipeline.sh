@@ -65,6 +65,8 @@ declare -A job=(
 )
 servers=$host:$broker_port,$host:$((broker_port + 1)),$host:$((broker_port + 2))
 master=spark://$host:$spark_port
+spark_properties=$dir/credentials/spark.conf
+export PGPASSFILE=$dir/credentials/pgpass
 postgres_url=postgresql://postgres@$host:$postgres_port/postgres
 # In the order in which they stop. broker-N is a node that was restarted on its own.
 producers=(fms_producer producer)
@@ -217,6 +219,17 @@ create_topics() {
   done
 }
 
+# Spark and PostgreSQL run the code of their clients, so other users of this machine must not be able to log in.
+write_credentials() (
+  umask 077
+  mkdir -p "$dir/credentials"
+  cd "$dir/credentials"
+  [ -s password ] || python3 -c 'import secrets; print(secrets.token_hex(24))' > password
+  echo "$host:$postgres_port:*:postgres:$(< password)" > pgpass
+  defaults=${SPARK_CONF_DIR:-$SPARK_HOME/conf}/spark-defaults.conf
+  { [ ! -e "$defaults" ] || cat "$defaults"; printf '\nspark.authenticate true\nspark.authenticate.secret %s\n' "$(< password)"; } > spark.conf
+)
+
 start_postgres() {
   local user=nobody as_user=()
   mkdir -p "$dir/postgres"
@@ -227,7 +240,12 @@ start_postgres() {
     "${as_user[@]}" test -w "$dir/postgres" || fail "PostgreSQL runs as $user, which cannot access $dir. Set PIPELINE_DIR to a directory that it can."
   fi
   if [ ! -e "$dir/postgres/PG_VERSION" ]; then
-    "${as_user[@]}" initdb -U postgres -A trust -E UTF8 --no-locale "$dir/postgres" > "$dir/logs/initdb.log" 2>&1 || fail "$(< "$dir/logs/initdb.log")"
+    "${as_user[@]}" initdb -U postgres -A reject -E UTF8 --no-locale "$dir/postgres" > "$dir/logs/initdb.log" 2>&1 || fail "$(< "$dir/logs/initdb.log")"
+  fi
+  if ! is_running postgres; then
+    echo "host all postgres $host/32 scram-sha-256" > "$dir/postgres/pg_hba.conf"
+    "${as_user[@]}" postgres --single -D "$dir/postgres" -c log_min_error_statement=panic postgres > "$dir/logs/initdb.log" 2>&1 \
+      <<< "ALTER ROLE postgres PASSWORD '$(< "$dir/credentials/password")'" || fail "$(< "$dir/logs/initdb.log")"
   fi
   launch postgres "$postgres_port" "${as_user[@]}" postgres -D "$dir/postgres" -p "$postgres_port" -c listen_addresses=$host -c unix_socket_directories=
 }
@@ -239,12 +257,15 @@ start_spark() {
   export PYSPARK_PYTHON PYSPARK_DRIVER_PYTHON=$PYSPARK_PYTHON SPARK_HOME SPARK_LOCAL_IP=$host SPARK_LOCAL_HOSTNAME=$host SPARK_LOCAL_DIRS=$dir/spark/tmp
   export SPARK_DAEMON_MEMORY=256m SPARK_MASTER_OPTS=-Dspark.master.rest.enabled=false
   mkdir -p "$SPARK_LOCAL_DIRS"
+  write_credentials
   launch master "$spark_port $spark_ui_port" \
-    "$SPARK_HOME/bin/spark-class" org.apache.spark.deploy.master.Master --host $host --port "$spark_port" --webui-port "$spark_ui_port"
+    "$SPARK_HOME/bin/spark-class" org.apache.spark.deploy.master.Master --host $host --port "$spark_port" --webui-port "$spark_ui_port" \
+    --properties-file "$spark_properties"
   await master is_listening "$spark_ui_port"
   for worker in 1 2; do
     launch "worker-$worker" $((spark_ui_port + worker)) "$SPARK_HOME/bin/spark-class" org.apache.spark.deploy.worker.Worker \
-      --host $host --webui-port $((spark_ui_port + worker)) --cores 1 --memory 1g --work-dir "$dir/spark/worker-$worker" "$master"
+      --host $host --webui-port $((spark_ui_port + worker)) --cores 1 --memory 1g --work-dir "$dir/spark/worker-$worker" \
+      --properties-file "$spark_properties" "$master"
   done
 }
 
@@ -266,7 +287,7 @@ start_driver() {
     packages=(--packages "org.apache.spark:spark-sql-kafka-0-10_2.13:$(python3 -c 'import importlib.metadata as m; print(m.version("pyspark"))')")
     echo "Spark's Kafka source is not on the class path. spark-submit downloads it from Maven Central: ${packages[*]}"
   fi
-  launch driver "" "$SPARK_HOME/bin/spark-submit" --master "$master" "${packages[@]}" --executor-memory 768m \
+  launch driver "" "$SPARK_HOME/bin/spark-submit" --master "$master" --properties-file "$spark_properties" "${packages[@]}" --executor-memory 768m \
     --conf spark.sql.shuffle.partitions=2 --conf spark.ui.port=$((spark_ui_port + 3)) --conf spark.log.level=WARN \
     "$here/spark_streaming.py" "${arguments[@]}"
   # The job logs this after each of its queries has finished a batch or found nothing to read.
@@ -371,7 +392,7 @@ print_env() {
   printf 'export PATH=%q:"$PATH"\n' "$tools"
   printf 'export %s=%q\n' PIPELINE_DIR "$dir" BOOTSTRAP_SERVERS "$servers" FMS_API "http://$host:$simulator_port" SPARK_MASTER "$master" \
     PARQUET_OUTPUT "${job[output]}" POSTGRES_URL "$postgres_url" MONGODB_URI "$(mongodb_uri)" \
-    POSTGRES_JDBC_URL "jdbc:postgresql://$host:$postgres_port/postgres"
+    POSTGRES_JDBC_URL "jdbc:postgresql://$host:$postgres_port/postgres" PGPASSFILE "$PGPASSFILE" SPARK_PROPERTIES "$spark_properties"
 }
 
 lock() {

@@ -14,6 +14,8 @@ settings: {}
 tls: { secretName: "" }
 # A secret with jaas.conf, whose KafkaServer entry has the nodes' own login and the users of the PLAIN mechanism.
 sasl: { secretName: "" }
+# With SASL, only the release's namespace and these can read the metrics, which need no login. List the namespace of Prometheus.
+metricsNamespaces: []
 external:
   # The HOST:PORT that each pod advertises to clients outside Kubernetes. Each pod gets a Service with that port.
   addresses: []

@@ -69,7 +69,8 @@ internal sealed class TutorialMachine : IAsyncDisposable
 
     public string StateDirectory => Path.Combine(_home, "state");
 
-    public string PostgresConnectionString => $"Host=127.0.0.1;Port={_environment["PIPELINE_POSTGRES_PORT"]};Username=postgres;Pooling=false";
+    public string PostgresConnectionString =>
+        $"Host=127.0.0.1;Port={_environment["PIPELINE_POSTGRES_PORT"]};Username=postgres;Passfile={StateDirectory}/credentials/pgpass;Pooling=false";
 
     public async Task WaitForHdfsAsync()
     {

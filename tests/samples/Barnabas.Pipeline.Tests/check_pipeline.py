@@ -10,6 +10,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from datetime import UTC, datetime
+from pathlib import Path
 from statistics import fmean
 from types import SimpleNamespace
 from typing import Any
@@ -167,7 +168,7 @@ def read_input() -> tuple[list[Message], list[Message]]:
 
 
 def services() -> None:
-    """Both web interfaces respond, and the job runs on two workers."""
+    """Both web interfaces respond, the job runs on two workers, and Spark and PostgreSQL require a login."""
 
     def has_two_executors() -> bool:
         master = requests.get(f"http://127.0.0.1:{os.environ['PIPELINE_SPARK_UI_PORT']}/json/", timeout=60).json()
@@ -175,6 +176,11 @@ def services() -> None:
 
     wait_until(has_two_executors, "an executor on each worker")
     requests.get(f"http://127.0.0.1:{os.environ['PIPELINE_CONSOLE_PORT']}/api/cluster", timeout=60).raise_for_status()
+    login = subprocess.run(["psql", "-w", "-l", os.environ["POSTGRES_URL"]], env={**os.environ, "PGPASSWORD": "wrong"}, capture_output=True, text=True)
+    assert "password authentication failed" in login.stderr, login.stderr
+    # A driver with this setting gets executors only from a master and workers that have it too.
+    properties = Path(os.environ["SPARK_PROPERTIES"])
+    assert "spark.authenticate true" in properties.read_text() and properties.stat().st_mode & 0o077 == 0
 
 
 def publish_edge_cases() -> None:

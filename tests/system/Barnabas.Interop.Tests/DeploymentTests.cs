@@ -58,7 +58,7 @@ public sealed class DeploymentTests
                 ~/.local/bin/kafka-topics.sh --bootstrap-server 192.168.10.11:9092 --describe --topic orders > /dev/null
                 ./manage_topics.sh describe orders | grep -o 'ReplicationFactor: 3'
                 (cd ..; bash ansible/manage_topics.sh create > created; bash ansible/manage_topics.sh 2>&1 | grep -o 'manage_topics.sh create')
-                on 1 'barnabas-service topics --describe --topic sensor-data' | grep -o 'ReplicationFactor: 2'
+                on 1 'barnabas-service topics --describe --topic sensor-data' | grep -o 'ReplicationFactor: 3'
                 on 1 'seq 100 | kafka-console-producer.sh --bootstrap-server 192.168.10.11:9092 --topic orders'
                 play -e python_client=false; grep -c 'changed=0 .*failed=0' played
 
@@ -96,7 +96,7 @@ public sealed class DeploymentTests
                 "orders",
                 "ReplicationFactor: 3",
                 "manage_topics.sh create",
-                "ReplicationFactor: 2",
+                "ReplicationFactor: 3",
                 "3",
                 "3",
                 "3",

@@ -13,6 +13,21 @@ public sealed class HelmChartTests
         );
 
     [Theory]
+    [InlineData("sasl.secretName=users", "streaming")]
+    [InlineData("sasl.secretName=users,metricsNamespaces={monitoring}", "streaming monitoring")]
+    public async Task With_SASL_only_the_listed_namespaces_can_read_the_metrics(string values, string namespaces)
+    {
+        var chart = Path.Combine(Distribution.Checkout, "deploy/helm/barnabas");
+        var output = (await Command.RunAsync("helm", ["template", chart, "--namespace", "streaming", "--set", values])).EnsureSuccess().Output;
+
+        var rule = Assert.Single(output.Split("- from:"), text => text.Contains("{ port: 9404 }", StringComparison.Ordinal));
+        Assert.Equal(
+            namespaces.Split(' ').Select(name => $$"""- namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: "{{name}}" } }"""),
+            rule[..rule.IndexOf("ports:", StringComparison.Ordinal)].Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    [Theory]
     [InlineData("replicas=2", "between 1 and replicas")]
     [InlineData("external.addresses={a:1,b:2}", "one HOST:PORT for each replica")]
     [InlineData("external.addresses={a:1,b:2,$(c):3}", "is not HOST:PORT")]

@@ -71,9 +71,21 @@ spec:
     # Replication and the controller quorum.
     - from: [{ podSelector: { matchLabels: { app: {{ $name }} } } }]
       ports: [{ port: 9092 }, { port: 9093 }]
+    {{- if .Values.sasl.secretName }}
+    # Clients, in any namespace.
+    - from: [{ namespaceSelector: {} }]
+      ports: [{ port: 9092 }]
+    # Prometheus. The metrics need no login, and contain topic names and group IDs.
+    - from:
+        {{- range prepend (.Values.metricsNamespaces | default list) .Release.Namespace }}
+        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote . }} } }
+        {{- end }}
+      ports: [{ port: 9404 }]
+    {{- else }}
     # Clients and Prometheus, in any namespace.
     - from: [{ namespaceSelector: {} }]
       ports: [{ port: 9092 }, { port: 9404 }]
+    {{- end }}
     {{- if $external.addresses }}
     # Clients outside Kubernetes.
     - ports: [{ port: 9094 }]
