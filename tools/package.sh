@@ -47,7 +47,8 @@ lay_out() { # lay_out FOLDER
   mkdir -p "$1/libexec"
   echo "$build_time" > "$1/libexec/build-stamp"
   tar -cf - bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
-    README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
+    ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
+  tools/readme/write.sh "$1"
   tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"
   # Files are listed because tar fails if a concurrent build changes a directory that it is reading.
   find templates/{connector,streams} samples/{clients,plant,sensors} samples/fms/*.{json,md} samples/shop \

@@ -9,7 +9,7 @@ case $1 in
   mypy) "$linters/mypy" --config-file .config/mypy.ini --cache-dir "${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-tests/mypy" --no-error-summary ;;
   # Scripts that predate the check are not listed.
   shellcheck) "$linters/shellcheck" -x samples/*/*.sh test.sh tests/{peers.sh,formats/*.sh,runner/*.sh,release/*.sh,vm/checks.sh} \
-    tools/{audit,fetch-peers,compiler-settings,manifests,release,version}.sh tools/release/*.sh \
+    tools/{audit,fetch-peers,compiler-settings,manifests,release,version}.sh tools/{readme,release}/*.sh \
     tools/checkout/{lock,precompile}.sh deploy/debian/{build.sh,preinst} deploy/container/{image,layout}.sh deploy/container/scripts/* \
     deploy/ansible/host/* deploy/ansible/install_*.sh ;;
   *) exit 2 ;;

@@ -36,6 +36,19 @@ public sealed class PackageContentTests
         Assert.Equal("", missing);
     }
 
+    [Fact]
+    public async Task The_READMEs_of_the_archive_need_no_checkout_and_their_links_resolve()
+    {
+        var problems = await IsolatedShell.RunAsync(
+            """
+            tar -xzf $packages/barnabas-*-linux-x64.tar.gz --strip-components=1
+            grep -E 'test\.sh|11 SDK|clone|<!--' README.md README.ko.md || true
+            for path in $(grep -ohP '\]\(\K[^)#:]+(?=[)#])' README.md README.ko.md); do [ -e $path ] || echo $path; done
+            """
+        );
+        Assert.Equal("", problems);
+    }
+
     [Theory]
     [InlineData("<license type='expression'>MIT</license>", "lib/a.dll", true)]
     [InlineData("<license type='expression'>MIT</license>", "runtimes/linux-x64/native/a.so", false)]

@@ -22,6 +22,35 @@ public sealed class PackageTests
 
         """;
 
+    [Theory]
+    [InlineData("archive")]
+    [InlineData("deb")]
+    [InlineData("tool")]
+    public async Task The_quick_start_of_the_packaged_README_works(string package)
+    {
+        var output = await IsolatedShell.RunAsync(
+            $"package={package}\n"
+                + """
+                export HOME=$PWD
+                tar -xzf $packages/barnabas-*-linux-x64.tar.gz; readme=$(echo $PWD/barnabas-*/README.md)
+                case $package in
+                  archive) cd barnabas-* ;;
+                  deb) dpkg -i $packages/barnabas_*_amd64.deb; readme=/usr/share/doc/barnabas/README.md ;;
+                  tool) dotnet tool install barnabas --tool-path tools --source $packages; PATH=$PWD/tools:$PATH ;;
+                esac >&2
+                sed -n '/^## Quick start/,/ query /s/^    //p' $readme > commands
+                case $package in
+                  deb) sed -i "s|bin/||; 1c runuser -u barnabas -- env -C / LOG_DIR=/var/log/barnabas $(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/barnabas.service)" commands ;;
+                  tool) sed -i -E 's|bin/(kafka-[a-z-]+)\.sh|barnabas \1|; s|bin/||' commands ;;
+                esac
+                head -n 1 commands | bash > said 2>&1 & await said 'barnabas stop\|Server started'
+                tail -n +2 commands | bash -e
+                """,
+            withDotnet: package == "tool"
+        );
+        Assert.Matches(@"(?s)^Created topic hello-kafka\.\nhello\n.*hello\W+1\b", output);
+    }
+
     [Fact]
     public async Task An_archive_is_unpacked_and_started_and_all_codecs_work()
     {
