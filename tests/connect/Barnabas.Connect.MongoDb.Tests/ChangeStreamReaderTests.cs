@@ -134,6 +134,69 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
         Assert.Equal(1, Assert.Single(await ReadAsync(tolerant, 1))["documentKey"]["_id"].AsInt32);
     }
 
+    // The server accepts an idle stream's token after a restore. Here the last event has the time of another database's write, so the oplog lacks it.
+    [Theory]
+    [InlineData("update", "")]
+    [InlineData("rename", "")]
+    [InlineData("rename", "collection=")]
+    [InlineData("drop", "")]
+    [InlineData("drop", "collection=")]
+    public async Task An_idle_position_is_resumed_only_if_the_oplog_has_the_last_event(string change, string settings)
+    {
+        var database = await server.NewDatabaseAsync();
+        await database.InsertAsync("{_id: 1}");
+        var config = new SourceConfig(server.SourceConfig(database, settings));
+        using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
+        var first = await StartAsync(connection, config);
+        using var session = await server.Client.StartSessionAsync();
+        await (
+            change switch
+            {
+                "update" => database.Collection().UpdateOneAsync("{_id: 1}", "{$set: {a: 1}}"),
+                "rename" => database.RenameCollectionAsync("t", "u"),
+                _ => server.Client.DropDatabaseAsync(database.Name),
+            }
+        );
+        await (await server.NewDatabaseAsync()).Collection().InsertOneAsync(session, []);
+        while (OplogPosition.Of(first.Token) is { } position && (position.IsEvent || position.Time < session.OperationTime))
+            await first.ReadAsync(TestContext.Current.CancellationToken);
+        await first.CloseAsync();
+        var offset = new SourcePosition(first.Token!, null, first.LastEvent).ToOffset();
+        await database.InsertAsync("{_id: 2}");
+
+        Assert.Equal(2, Assert.Single(await ResumeAsync())["documentKey"]["_id"].AsInt32);
+        offset["last.event"] = $"82{session.OperationTime.Value:X16}{first.LastEvent!.Data[18..]}";
+        Assert.Contains("as after a restore", (await Assert.ThrowsAsync<ConnectException>(ResumeAsync)).Message);
+
+        Task<List<BsonDocument>> ResumeAsync()
+        {
+            var stored = SourcePosition.Parse(offset)!;
+            return ReadAsync(new ChangeStreamReader(connection, config, stored.Token, NullLogger.Instance) { LastEvent = stored.LastEvent }, 1);
+        }
+    }
+
+    [Theory]
+    [InlineData("a", false)]
+    [InlineData("a", true)]
+    [InlineData("z", false)]
+    public async Task A_collection_that_is_renamed_during_the_copy_is_copied_under_its_new_name(string name, bool restarts)
+    {
+        var database = await server.NewDatabaseAsync();
+        await database.InsertAsync("{_id: 1}", "{_id: 2}", "{_id: 3}");
+        var config = new SourceConfig(server.SourceConfig(database, "collection="));
+        using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
+        var token = (await StartAsync(connection, config)).Token!;
+        var copier = new CollectionCopier(connection, config, start: null, NullLogger.Instance);
+        var position = await copier.FindStartAsync(default);
+
+        await database.RenameCollectionAsync("t", name);
+
+        copier = restarts ? new CollectionCopier(connection, config, position, NullLogger.Instance) : copier;
+        var (events, next) = await copier.ReadAsync(token, default);
+        Assert.Equal([$"{name} 1", $"{name} 2", $"{name} 3"], events.Select(change => $"{change["ns"]["coll"]} {change["documentKey"]["_id"]}"));
+        Assert.Null(next);
+    }
+
     [Fact]
     public async Task A_collection_copy_omits_uncommitted_writes_and_waits_for_writes_that_precede_its_resume_token()
     {
@@ -157,7 +220,7 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
 
         async Task<List<int>> CopyAsync(BsonDocument start)
         {
-            var (events, _) = await new CollectionCopier(connection, config, start: null).ReadAsync(start, default);
+            var (events, _) = await new CollectionCopier(connection, config, start: null, NullLogger.Instance).ReadAsync(start, default);
             return events.ConvertAll(change => change["fullDocument"]["_id"].AsInt32);
         }
     }
@@ -179,7 +242,7 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
         using var unusual = new RawBsonDocument([.. BitConverter.GetBytes(fields.Length + sizeof(int)), .. fields]);
         await database.GetCollection<RawBsonDocument>("t").InsertOneAsync(unusual);
 
-        var (copied, _) = await new CollectionCopier(connection, config, start: null).ReadAsync(stream.Token!, default);
+        var (copied, _) = await new CollectionCopier(connection, config, start: null, NullLogger.Instance).ReadAsync(stream.Token!, default);
         foreach (var events in (List<BsonDocument>[])[copied, await ReadAsync(stream, 2)])
         {
             Assert.Equal(allTypes.ToBson(), events[0]["fullDocument"].AsBsonDocument.ToBytes());

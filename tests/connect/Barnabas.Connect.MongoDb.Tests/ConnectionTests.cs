@@ -8,6 +8,18 @@ namespace Barnabas.Connect.MongoDb.Tests;
 
 public sealed class ConnectionTests(MongoServer server)
 {
+    [Theory]
+    [InlineData("", "majority")]
+    [InlineData("?wtimeoutMS=100", "majority")]
+    [InlineData("?w=1", "1")]
+    [InlineData("?w=0", "1")]
+    public async Task Writes_wait_for_a_majority_unless_the_URI_sets_w(string options, string expected)
+    {
+        var config = new SourceConfig(server.SourceConfig(await server.NewDatabaseAsync(), $"connection.uri=mongodb://127.0.0.1:{server.Port}/{options}"));
+        using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
+        Assert.Equal(expected, connection.GetCollection(new("d", "t")).Settings.WriteConcern.W.ToString());
+    }
+
     [Fact]
     public async Task A_server_selection_timeout_after_a_rejected_password_names_the_authentication_error()
     {

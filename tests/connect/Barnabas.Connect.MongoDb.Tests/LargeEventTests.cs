@@ -35,7 +35,7 @@ public sealed class LargeEventTests(MongoServer server)
         var config = new SourceConfig(server.SourceConfig(database, "startup.mode=copy_existing"));
         using var connection = new MongoConnection(config.Connection, TimeProvider.System, NullLogger.Instance);
         var token = await new ChangeStreamReader(connection, config, token: null, NullLogger.Instance).MarkAsync(default);
-        var (events, _) = await new CollectionCopier(connection, config, start: null).ReadAsync(token, default);
+        var (events, _) = await new CollectionCopier(connection, config, start: null, NullLogger.Instance).ReadAsync(token, default);
         Assert.True(document.Equals(Assert.Single(events)["fullDocument"]));
     }
 }

@@ -117,8 +117,10 @@ internal sealed class MongoConnection : IDisposable
         if (!_config.HasOption("serverSelectionTimeoutMS"))
             settings.ServerSelectionTimeout = ServerSelectionTimeout;
 
-        // An offset must not be committed for a write that was never acknowledged.
-        if (!settings.WriteConcern.IsAcknowledged)
+        // An offset must not be committed for a write that can still be lost. The server's default is w=1 if it is standalone or has an arbiter.
+        if (settings.WriteConcern.W is null)
+            settings.WriteConcern = settings.WriteConcern.With(w: WriteConcern.WMajority.W);
+        else if (!settings.WriteConcern.IsAcknowledged)
             settings.WriteConcern = WriteConcern.W1;
 
         // The driver shares a pool between clients with equal settings. This delegate is unique to the instance, so Dispose affects no other task.

@@ -10,6 +10,7 @@ internal static class MongoErrors
     public const int Unauthorized = 13;
     public const int NamespaceExists = 48;
     public const int InvalidOptions = 72;
+    public const int HistoryLost = 286;
     public const int StrictApiError = 323;
     public const int DocumentTooLarge = 10334;
     public const int DuplicateKey = 11000;

@@ -50,7 +50,7 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         }
     }
 
-    // The order within each collection is preserved, except by DeleteGroups. Nothing after an error that is not tolerated is written.
+    // The order within each collection is preserved, except by WriteOrder. Nothing after an error that is not tolerated is written.
     private List<List<PendingWrite>> Batches(List<PendingWrite> writes)
     {
         var batches = new List<List<PendingWrite>>();
@@ -89,17 +89,25 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         else
         {
             await _stored.ResolveAsync(collection, batch, collection.Settings.WriteConcern, cancellationToken);
-            batch = await DeleteGroups.ArrangeAsync(collection, batch, cancellationToken);
+            batch = await WriteOrder.ArrangeAsync(collection, batch, cancellationToken);
         }
 
         // An ordered write stops at its first error. Smaller requests then keep a batch with many errors from being sent again after each.
-        var size = batch.Count;
+        // If the order does not matter, one unordered request finds all the remaining errors.
+        var (size, isOrdered) = (batch.Count, config.IsOrdered);
+        bool? commutes = null;
         while (batch.Where(write => !write.IsDone && write.Error is null).Take(size).ToList() is { Count: > 0 } request)
         {
-            var isAccepted = await SendAsync(collection, request, batch, cancellationToken);
+            var isAccepted = await SendAsync(collection, request, batch, isOrdered, cancellationToken);
             size = isAccepted ? Math.Min(batch.Count, size * 2) : Math.Max(1, request.Count / 2);
             if (!isAccepted && request.Find(write => write.Error is not null && !write.Config.ToleratesErrors) is { } failed)
                 throw Failure(failed);
+            if (
+                isOrdered
+                && request.Exists(write => write.Error is not null)
+                && (commutes ??= await WriteOrder.CommuteAsync(collection, batch, cancellationToken))
+            )
+                (size, isOrdered) = (batch.Count, false);
         }
     }
 
@@ -107,10 +115,10 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         IMongoCollection<BsonDocument> collection,
         List<PendingWrite> request,
         List<PendingWrite> batch,
+        bool isOrdered,
         CancellationToken cancellationToken
     )
     {
-        var isOrdered = batch[0].Config.IsOrdered;
         try
         {
             await connection.WriteAsync(collection, request.Select(write => write.Model!), isOrdered, cancellationToken);

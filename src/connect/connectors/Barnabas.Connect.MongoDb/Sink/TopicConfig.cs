@@ -44,7 +44,7 @@ internal sealed class TopicConfig
         _strategy = new WriteModelStrategy(values, _ids, TimeSeries is not null, time);
         MaxBatchSize = values.GetInt("max.batch.size") is > 0 and var size ? size : int.MaxValue;
         IsOrdered = values.GetBoolean("bulk.write.ordered");
-        GroupsDeletes = IsOrdered && !values.IsGiven("bulk.write.ordered");
+        MayReorder = IsOrdered && !values.IsGiven("bulk.write.ordered");
         RateLimit = (values.GetInt("rate.limiting.every.n"), values.GetMilliseconds("rate.limiting.timeout"));
         (ToleratesErrors, LogsErrors) = (values.ToleratesErrors(), values.GetBoolean("mongo.errors.log.enable"));
 
@@ -61,8 +61,8 @@ internal sealed class TopicConfig
 
     public bool IsOrdered { get; }
 
-    /// <summary>Whether a delete may follow later writes of other documents.</summary>
-    public bool GroupsDeletes { get; }
+    /// <summary>Whether the writes of different documents may change their order.</summary>
+    public bool MayReorder { get; }
 
     public (int Batches, TimeSpan Delay) RateLimit { get; }
 

@@ -16,7 +16,6 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
     private const int NamespaceNotFound = 26;
     private const int InvalidResumeToken = 260;
     private const int FatalError = 280;
-    private const int HistoryLost = 286;
     private const int UnknownStage = 40324;
     private const int CannotSplit = 7182500;
 
@@ -48,6 +47,9 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
 
     /// <summary>The position after the events that were returned; null until the first response.</summary>
     public BsonDocument? Token { get; private set; } = token;
+
+    /// <inheritdoc cref="SourcePosition.LastEvent"/>
+    public OplogPosition? LastEvent { get; set; }
 
     /// <summary>Returns a resume token for the current time.</summary>
     public async Task<BsonDocument> MarkAsync(CancellationToken cancellationToken)
@@ -117,13 +119,15 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
         var reason =
             await _history.StartsAfterAsync(position.Time, cancellationToken) ? "the replica set was initiated after it"
             : _replay is not null && !await _history.ContainsAsync(position, cancellationToken) ? "the stream does not contain the offset's event"
+            : !position.IsEvent && LastEvent is { } last && await _history.HasLostAsync(last, cancellationToken)
+                ? "the last published event is missing, as after a restore"
             : null;
         if (reason is null)
             return;
         if (!config.Values.ToleratesLostChanges())
             throw LostHistory(reason);
         MongoLogMessages.OplogReplaced(logger, reason);
-        _reportedLost = position;
+        (_reportedLost, LastEvent) = (position, null);
     }
 
     private async Task<List<BsonDocument>> AcceptAsync(IChangeStreamCursor<BsonDocument> cursor)
@@ -135,6 +139,9 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
             if (Reassemble(change) is { } whole && Advance(whole[BsonDocuments.Id].AsBsonDocument))
                 events.Add(whole);
         }
+
+        if (events is [.., var last])
+            LastEvent = OplogPosition.Of(last[BsonDocuments.Id].AsBsonDocument);
 
         // The cursor's token also covers the changes that the pipeline filtered out. In the middle of a split event, it would skip the first fragments.
         if (_fragments is null && cursor.GetResumeToken() is { } end)
@@ -191,11 +198,11 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
                 MongoLogMessages.Replaying(logger, MongoErrors.Describe(error));
                 _replay = replay;
                 return true;
-            case HistoryLost:
+            case MongoErrors.HistoryLost:
                 if (!config.Values.ToleratesLostChanges() || (Token is null && _startTime is null))
                     throw LostHistory(MongoErrors.Describe(error));
                 MongoLogMessages.HistoryLost(logger, MongoErrors.Describe(error));
-                (Token, _replay, _startTime, _mode) = (null, null, null, Mode.Batches);
+                (Token, LastEvent, _replay, _startTime, _mode) = (null, null, null, null, Mode.Batches);
                 return true;
             case MongoErrors.DocumentTooLarge or CannotSplit:
                 if (!isTolerated || _mode == Mode.TokenOnly)

@@ -1,17 +1,20 @@
 using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.MongoDb.Documents;
+using Microsoft.Extensions.Logging;
 using MongoDB.Bson;
 using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Source;
 
 /// <summary>Reads the existing documents as insert events. After an exception, the next read continues where the last one ended. Not thread-safe.</summary>
-internal sealed class CollectionCopier(MongoConnection connection, SourceConfig config, CopyPosition? start)
+internal sealed class CollectionCopier(MongoConnection connection, SourceConfig config, CopyPosition? start, ILogger logger)
 {
     private const string Id = BsonDocuments.Id;
 
     private readonly bool _isResumable = Array.TrueForAll(config.CopyPipeline, KeepsIdsAndOrder);
+    private readonly HashSet<MongoNamespace> _renamed = [];
     private Queue<MongoNamespace>? _remaining;
+    private BsonTimestamp? _readAt;
     private CopyPosition? _fetched = start;
     private IAsyncCursor<BsonDocument>? _cursor;
     private IClientSessionHandle? _session;
@@ -19,7 +22,7 @@ internal sealed class CollectionCopier(MongoConnection connection, SourceConfig 
 
     /// <summary>Returns the position before the first document, or null if there is no collection to copy.</summary>
     public async Task<CopyPosition?> FindStartAsync(CancellationToken cancellationToken) =>
-        (_remaining ??= await ListAsync(cancellationToken)).TryPeek(out var name) ? new CopyPosition(name, null) : null;
+        (_remaining ??= await ListRemainingAsync(cancellationToken)).TryPeek(out var name) ? new CopyPosition(name, null) : null;
 
     /// <summary>Returns the next events and the position after them. The position is null if the copy is complete.</summary>
     /// <param name="token">The resume token at which the change stream will start. The documents include all changes before it.</param>
@@ -60,12 +63,14 @@ internal sealed class CollectionCopier(MongoConnection connection, SourceConfig 
 
     private async Task<Batch?> FetchAsync(BsonDocument token, CancellationToken cancellationToken)
     {
-        _remaining ??= await ListAsync(cancellationToken);
-        while (_remaining.TryPeek(out var name))
+        _remaining ??= await ListRemainingAsync(cancellationToken);
+        while (_remaining.Count > 0 || await TryAddRenamedAsync(_remaining, token, cancellationToken))
         {
+            var name = _remaining.Peek();
             _cursor ??= await OpenAsync(name, token, cancellationToken);
             if (!await _cursor.MoveNextAsync(cancellationToken))
             {
+                (_readAt, _fetched) = (_session!.OperationTime, null);
                 await CloseAsync();
                 _remaining.Dequeue();
             }
@@ -80,7 +85,37 @@ internal sealed class CollectionCopier(MongoConnection connection, SourceConfig 
         return null;
     }
 
-    private async Task<Queue<MongoNamespace>> ListAsync(CancellationToken cancellationToken)
+    // A rename has no events for its documents, and can move them past the copy. Each name is added once, so that periodic renames cannot prolong the copy.
+    private async Task<bool> TryAddRenamedAsync(Queue<MongoNamespace> remaining, BsonDocument token, CancellationToken cancellationToken)
+    {
+        if (OplogPosition.Of(token) is not { } position || _readAt is null || _readAt < position.Time)
+            return false;
+        var names = await new OplogHistory(connection, config, logger).FindRenamedAsync(position.Time, _readAt, cancellationToken);
+        foreach (var name in names.Count == 0 ? [] : await ListAsync(cancellationToken))
+        {
+            if (names.Contains(name) && _renamed.Add(name))
+                remaining.Enqueue(name);
+        }
+
+        return remaining.Count > 0;
+    }
+
+    // The collection of an interrupted copy is read even if it no longer exists, because that read tells until when to look for renames.
+    private async Task<Queue<MongoNamespace>> ListRemainingAsync(CancellationToken cancellationToken)
+    {
+        var names = await ListAsync(cancellationToken);
+        if (_fetched is not { Namespace: var current })
+            return new(names);
+        var later = names.Where(name => string.CompareOrdinal(name.ToString(), current.ToString()) > 0);
+        return new(IsCopied(current) ? later.Prepend(current) : later);
+    }
+
+    private bool IsCopied(MongoNamespace name) =>
+        config.Watches(name.Database, name.Collection)
+        && !name.Collection.StartsWith("system.", StringComparison.Ordinal)
+        && config.CopyNamespaces.IsMatch(name.ToString());
+
+    private async Task<List<MongoNamespace>> ListAsync(CancellationToken cancellationToken)
     {
         var names = new List<MongoNamespace>();
         if (config.Collection.Length > 0)
@@ -103,12 +138,7 @@ internal sealed class CollectionCopier(MongoConnection connection, SourceConfig 
             }
         }
 
-        return new(
-            names
-                .Where(name => !name.Collection.StartsWith("system.", StringComparison.Ordinal) && config.CopyNamespaces.IsMatch(name.ToString()))
-                .Where(name => _fetched is null || string.CompareOrdinal(name.ToString(), _fetched.Namespace.ToString()) >= 0)
-                .OrderBy(name => name.ToString(), StringComparer.Ordinal)
-        );
+        return [.. names.Where(IsCopied).OrderBy(name => name.ToString(), StringComparer.Ordinal)];
     }
 
     private async Task<IAsyncCursor<BsonDocument>> OpenAsync(MongoNamespace name, BsonDocument token, CancellationToken cancellationToken)

@@ -50,9 +50,9 @@ internal sealed class MongoSourceTask : SourceTask
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _watchdog = new FailoverWatchdog(_connection, context.Time, usesReadPreference: true);
         _commits = new CommitPointMonitor(_connection, context.Time, context.Logger);
-        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger) { Skip = context.Discard };
+        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger) { Skip = context.Discard, LastEvent = _sent?.LastEvent };
         if (_config.StartupMode == "copy_existing" && _sent is not { Copy: null })
-            _copier = new CollectionCopier(_connection, _config, _sent?.Copy);
+            _copier = new CollectionCopier(_connection, _config, _sent?.Copy, context.Logger);
         else if (offset?.ContainsKey("copy") == true)
             MongoLogMessages.CopyAbandoned(context.Logger, _config.StartupMode);
         if (!NeedsStartOffset)
@@ -178,7 +178,7 @@ internal sealed class MongoSourceTask : SourceTask
     {
         if (_stream!.Token is not { } token)
             return [];
-        var position = new SourcePosition(token, copy);
+        var position = new SourcePosition(token, copy, _stream.LastEvent);
         var offset = position.ToOffset();
         var records = new List<SourceRecord>(events.Count);
         foreach (var change in events)

@@ -7,8 +7,8 @@ using MongoDB.Driver;
 namespace Barnabas.Connect.MongoDb.Source;
 
 /// <summary>
-/// Detects that a resume position is not part of the oplog's history, for example after the database was restored from files. The server detects this only if
-/// the oplog has rolled over; it does not reject a position from before the replica set was initiated. Not thread-safe.
+/// Searches the oplog's history, mainly for a resume position that is not part of it, as after the database was restored from files. The server detects this
+/// only if the oplog has rolled over; it does not reject a position from before the replica set was initiated. Not thread-safe.
 /// </summary>
 internal sealed class OplogHistory(MongoConnection connection, SourceConfig config, ILogger logger)
 {
@@ -79,6 +79,50 @@ internal sealed class OplogHistory(MongoConnection connection, SourceConfig conf
         }
     }
 
+    /// <summary>Whether an event is missing from a part of the oplog that the server still has.</summary>
+    public async Task<bool> HasLostAsync(OplogPosition position, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return !await ContainsAsync(position, cancellationToken);
+        }
+        catch (MongoCommandException error) when (error.Code == MongoErrors.HistoryLost)
+        {
+            // The oplog starts after the event, so a backup that has this oplog also has the event's change.
+            return false;
+        }
+    }
+
+    /// <summary>Returns the new names of the collections that were renamed between two times.</summary>
+    public async Task<HashSet<MongoNamespace>> FindRenamedAsync(BsonTimestamp from, BsonTimestamp until, CancellationToken cancellationToken)
+    {
+        HashSet<MongoNamespace> names = [];
+        var options = new ChangeStreamOptions { StartAtOperationTime = from, MaxAwaitTime = config.AwaitTime };
+        List<BsonDocument> stages = [new("$match", new BsonDocument("operationType", "rename"))];
+        IChangeStreamCursor<BsonDocument>? cursor = null;
+        try
+        {
+            cursor = await config.WatchAsync(connection, stages, options, isDeploymentWide: false, cancellationToken);
+            while (await cursor.MoveNextAsync(cancellationToken))
+            {
+                names.UnionWith(cursor.Current.Select(change => new MongoNamespace(change["to"]["db"].AsString, change["to"]["coll"].AsString)));
+                if (OplogPosition.Of(cursor.GetResumeToken()) is not { } end || end.Time >= until)
+                    break;
+            }
+
+            return names;
+        }
+        catch (MongoCommandException error) when (error.Code == MongoErrors.HistoryLost)
+        {
+            // The change stream starts at the same time, and reports the loss.
+            return names;
+        }
+        finally
+        {
+            await connection.CloseAsync(cursor);
+        }
+    }
+
     private async Task<IChangeStreamCursor<BsonDocument>> OpenAsync(BsonTimestamp time, bool isDeploymentWide, CancellationToken cancellationToken)
     {
         try
@@ -98,6 +142,9 @@ internal sealed class OplogHistory(MongoConnection connection, SourceConfig conf
                 new ChangeStreamOptions
                 {
                     StartAtOperationTime = time,
+
+                    // A larger first batch would scan the rest of the oplog for a quiet collection.
+                    BatchSize = 1,
                     MaxAwaitTime = config.AwaitTime,
                     ShowExpandedEvents = showsExpandedEvents,
                 },

@@ -99,11 +99,14 @@ internal sealed class SourceConfig
             : connection.GetCollection(new MongoNamespace(Database, Collection)).WatchAsync(pipeline, options, cancellationToken);
     }
 
+    /// <summary>Whether a collection is in the scope of the change stream.</summary>
+    public bool Watches(string database, string collection) =>
+        (Database.Length == 0 ? !MongoNamespace.IsSystemDatabase(database) : Database == database) && (Collection.Length == 0 || Collection == collection);
+
     /// <summary>Whether every change of a collection is known to be published. A pipeline can filter events or change their namespace.</summary>
     public bool Captures(string database, string collection)
     {
-        var isWatched = Database.Length == 0 ? !MongoNamespace.IsSystemDatabase(database) : Database == database;
-        return isWatched && (Collection.Length == 0 || Collection == collection) && Array.TrueForAll(Pipeline, KeepsEvents);
+        return Watches(database, collection) && Array.TrueForAll(Pipeline, KeepsEvents);
 
         static bool KeepsEvents(BsonDocument stage) =>
             stage.GetElement(0) switch
@@ -128,8 +131,6 @@ internal sealed class SourceConfig
 
         if (Values.ToleratesLostChanges())
             yield return "With mongo.errors.tolerance=all, changes are lost if the stored offset leaves the oplog. errors.tolerance=all skips only invalid events.";
-        if (StartupMode == "copy_existing")
-            yield return "The copy omits a collection that is renamed before it has been copied. Do not rename collections until the copy has finished.";
 
         var hasTokenKeys =
             Values.GetChoice("output.format.key") == "schema"

@@ -9,8 +9,11 @@ namespace Barnabas.Connect.MongoDb.Source;
 /// <summary>The position of the source, and its form as a Connect offset.</summary>
 /// <param name="Token">The resume token. During a copy, it is the point at which the change stream starts afterwards.</param>
 /// <param name="Copy">The progress of the copy; null if the change stream is being read.</param>
-internal sealed record SourcePosition(BsonDocument Token, CopyPosition? Copy)
+/// <param name="LastEvent">The last event that was read, or null. Unlike an idle stream's token, it is missing from the oplog after a restore.</param>
+internal sealed record SourcePosition(BsonDocument Token, CopyPosition? Copy, OplogPosition? LastEvent = null)
 {
+    private const string LastEventField = "last.event";
+
     // Keeps offsets small. A longer ID is not stored, and its collection is copied again after a restart.
     private const int MaxIdLength = 4096;
 
@@ -29,7 +32,7 @@ internal sealed record SourcePosition(BsonDocument Token, CopyPosition? Copy)
             if (token?.Contains("_data") != true)
                 throw new DataException("_id must be a resume token as JSON text, such as {\"_data\": \"8265...\"}");
             if (!offset.ContainsKey("copy"))
-                return new SourcePosition(token, null);
+                return new SourcePosition(token, null, OplogPosition.Of(offset.GetValueOrDefault(LastEventField) is string data ? new("_data", data) : null));
             if ((offset["copy.ns"] as string)?.Split('.', 2) is not [var database, var collection])
                 throw new DataException("copy.ns must be database.collection");
             var lastId = offset.GetValueOrDefault("copy.id") is string id ? BsonParser.ParseJson(id) : null;
@@ -44,6 +47,8 @@ internal sealed record SourcePosition(BsonDocument Token, CopyPosition? Copy)
     public Dictionary<string, object?> ToOffset()
     {
         var offset = new Dictionary<string, object?> { ["_id"] = JsonFormatter.Format(Token, JsonFormat.Relaxed) };
+        if (LastEvent is not null)
+            offset[LastEventField] = LastEvent.Data;
         if (Copy is null)
             return offset;
         (offset["copy"], offset["copy.ns"]) = ("true", Copy.Namespace.ToString());

@@ -2,8 +2,8 @@ using Barnabas.Connect.MongoDb.Sink;
 
 namespace Barnabas.Connect.MongoDb.Tests;
 
-/// <summary>Deletes between other writes share requests where that cannot change the result.</summary>
-public sealed class DeleteGroupTests(MongoServer server)
+/// <summary>Deletes between other writes, and rejected writes, share requests if that cannot change the result.</summary>
+public sealed class WriteOrderTests(MongoServer server)
 {
     [Fact]
     public async Task Deletes_share_requests_and_each_document_keeps_its_order()
@@ -40,6 +40,20 @@ public sealed class DeleteGroupTests(MongoServer server)
         Assert.Equal([0, 1, 2], await ValuesAsync(database));
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(50, false)]
+    public async Task Rejected_writes_share_a_request_if_each_has_its_own_document(int documents, bool isShared)
+    {
+        var database = await server.NewDatabaseAsync();
+        await database.CreateCollectionAsync("t", new CreateCollectionOptions<BsonDocument> { Validator = "{n: {$mod: [2, 0]}}" });
+
+        var requests = await WriteAsync(database, [.. Enumerable.Range(0, 100).Select(n => Put(n % documents, n))], "errors.tolerance=all");
+
+        Assert.Equal(isShared, requests == 2);
+        Assert.Equal(Enumerable.Range(100 - documents, documents).Where(int.IsEvenInteger), await ValuesAsync(database));
+    }
+
     private static WriteModel<BsonDocument> Put(BsonValue id, int n) => WriteModels.Replace(WriteModels.IdEquality(id), new BsonDocument("n", n));
 
     private static WriteModel<BsonDocument> Delete(BsonValue id) => WriteModels.Delete(WriteModels.IdEquality(id));
@@ -48,7 +62,7 @@ public sealed class DeleteGroupTests(MongoServer server)
         [.. (await database.ReadAsync()).Select(document => document["n"].ToInt32()).Order()];
 
     // Returns the number of write requests.
-    private async Task<int> WriteAsync(IMongoDatabase database, WriteModel<BsonDocument>[] models)
+    private async Task<int> WriteAsync(IMongoDatabase database, WriteModel<BsonDocument>[] models, string settings = "")
     {
         var requests = 0;
         using var relay = new RequestRelay(server.Port, request =>
@@ -57,7 +71,7 @@ public sealed class DeleteGroupTests(MongoServer server)
                 Interlocked.Increment(ref requests);
             return Task.FromResult(true);
         });
-        using var sink = new DirectSink(server.SinkConfig(database, $"connection.uri={relay.Start()}"));
+        using var sink = new DirectSink(server.SinkConfig(database, $"connection.uri={relay.Start()}", settings));
         var writes = sink.Prepare([.. models.Select(_ => "{}")]);
         foreach (var (write, model) in writes.Zip(models))
             (write.Model, write.IdKind) = (model, default);

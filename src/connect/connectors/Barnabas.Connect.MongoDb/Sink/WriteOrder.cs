@@ -7,10 +7,10 @@ using MongoDB.Driver;
 namespace Barnabas.Connect.MongoDb.Sink;
 
 /// <summary>
-/// An ordered bulk write needs a request for each run of deletes or of other writes. Deletes are therefore postponed and sent together, up to the next write
-/// that may concern one of their documents.
+/// Decides which writes may change their order to save requests. An ordered bulk write needs a request for each run of deletes or of other writes, and after
+/// each error. Deletes are therefore postponed and sent together, up to the next write that may concern one of their documents.
 /// </summary>
-internal static class DeleteGroups
+internal static class WriteOrder
 {
     // The lookup of the indexes costs a request too.
     private const int MinSavedRuns = 3;
@@ -22,10 +22,19 @@ internal static class DeleteGroups
         CancellationToken cancellationToken
     )
     {
-        if (!batch[0].Config.GroupsDeletes || RunsOf(batch) <= MinSavedRuns)
+        if (!batch[0].Config.MayReorder || RunsOf(batch) <= MinSavedRuns)
             return batch;
         var grouped = PostponeDeletes(batch);
         return RunsOf(batch) - RunsOf(grouped) >= MinSavedRuns && await AreDocumentsIndependentAsync(collection, cancellationToken) ? grouped : batch;
+    }
+
+    /// <summary>Whether the order of the writes cannot change their result, because each has its own document.</summary>
+    public static async Task<bool> CommuteAsync(IMongoCollection<BsonDocument> collection, List<PendingWrite> batch, CancellationToken cancellationToken)
+    {
+        var ids = new HashSet<int>();
+        return batch[0].Config.MayReorder
+            && batch.TrueForAll(write => IdOf(write) is { } id && ids.Add(HashOf(id)))
+            && await AreDocumentsIndependentAsync(collection, cancellationToken);
     }
 
     private static List<PendingWrite> PostponeDeletes(List<PendingWrite> batch)
