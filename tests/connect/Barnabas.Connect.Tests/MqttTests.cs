@@ -115,6 +115,24 @@ public sealed class MqttTests
     }
 
     [Fact]
+    public async Task A_new_client_ID_fails_the_task_instead_of_abandoning_the_queued_messages()
+    {
+        await using var server = await MqttServer.StartAsync();
+        await using var worker = await TestWorker.StartAsync();
+        await worker.CreateAsync("source", Source(server, ("mqtt.topics", "t")));
+        await TestWorker.AwaitAsync("the session is committed", async () =>
+            (await worker.GetAsync("/connectors/source/offsets")).Body!["offsets"]!.AsArray().Count > 0
+        );
+
+        await worker.SendAsync(HttpMethod.Patch, "/connectors/source/config", """{"mqtt.client.id":"other"}""");
+        await worker.AwaitFailureAsync("source", "queued for source-0");
+        await server.PublishAsync("t", "queued", 1);
+        await worker.SendAsync(HttpMethod.Patch, "/connectors/source/config", """{"mqtt.client.id":"source"}""");
+
+        Assert.Equal(["queued"], await worker.ReadAsync("mqtt", 1));
+    }
+
+    [Fact]
     public async Task A_message_is_not_acknowledged_until_its_record_is_stored_in_Kafka()
     {
         await using var server = await MqttServer.StartAsync();

@@ -51,14 +51,14 @@ internal static partial class MqttLogMessages
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The MQTT server refused to unsubscribe the session {ClientId} from {Filter}: {Reason}. "
-            + "Its messages are still written to Kafka. To remove the subscription, change mqtt.client.id."
+            + "Its messages are still written to Kafka. To remove the subscription, change mqtt.client.id and reset the offsets."
     )]
     public static partial void UnsubscribeRefused(ILogger logger, string clientId, string filter, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The MQTT session {ClientId} has no filters, because each filter stays in the persistent session "
-            + "that first subscribed to it. To redistribute the filters, change mqtt.client.id once the sessions have no queued messages."
+            + "that first subscribed to it. To redistribute the filters, change mqtt.client.id and reset the offsets once no messages are queued."
     )]
     public static partial void SessionWithoutFilters(ILogger logger, string clientId);
 
@@ -66,7 +66,7 @@ internal static partial class MqttLogMessages
         Level = LogLevel.Warning,
         Message = "The MQTT session {ClientId} delivered a message of {Topic}, which matches none of its filters. "
             + "This is expected if it was queued before its filter was removed. If it continues, the session has an old subscription: "
-            + "add its filter to mqtt.topics and remove it again, or change mqtt.client.id, which abandons the queued messages."
+            + "add its filter to mqtt.topics and remove it again."
     )]
     public static partial void UnexpectedTopic(ILogger logger, string clientId, string topic);
 

@@ -1,3 +1,4 @@
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 
@@ -12,6 +13,7 @@ namespace Barnabas.Connect.Mqtt.Source;
 /// <param name="StoredFilters">The filters in the session's offset.</param>
 internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filters, IReadOnlyList<string> StoredFilters)
 {
+    private const string SessionField = "session";
     private const string FiltersField = "filters";
     private const int LookupPageSize = 64;
 
@@ -25,6 +27,7 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
     /// Returns the persistent sessions that a task must open. Each task opens its own session. The stored sessions of tasks that no longer exist are divided
     /// among the current tasks.
     /// </summary>
+    /// <exception cref="ConnectException">The stored sessions have another client ID.</exception>
     public static async Task<IReadOnlyList<MqttSession>> AssignAsync(
         IReadOnlyList<string> filters,
         int task,
@@ -34,7 +37,17 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
         CancellationToken cancellationToken
     )
     {
+        // Listed first, because another task can store the first session in between.
+        var listed = (await offsets.ListAsync(cancellationToken)).Select(partition => partition.GetValueOrDefault(SessionField)).OfType<string>().ToList();
         var stored = await ReadStoredAsync(taskCount, clientIdOf, offsets, cancellationToken);
+        if (listed.Count > 0 && stored.Count == 0)
+        {
+            throw new ConnectException(
+                $"mqtt.client.id has changed, so the messages that the server has queued for {string.Join(", ", listed.Order(StringComparer.Ordinal))} "
+                    + "would never be read. Change it back. To abandon those messages, or if there are none, stop the connector and reset its offsets."
+            );
+        }
+
         var owners = new Dictionary<string, int>();
         foreach (var (number, known) in stored)
         foreach (var filter in known)
@@ -74,14 +87,14 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
             SourceOffset = new Dictionary<string, object?> { [FiltersField] = string.Join(',', filters) },
         };
 
-    private static Dictionary<string, object?> PartitionOf(string clientId) => new() { ["session"] = clientId };
+    private static Dictionary<string, object?> PartitionOf(string clientId) => new() { [SessionField] = clientId };
 
     private static Dictionary<string, object?> StatePartitionOf(string clientId) => new() { [SourceConnector.StateField] = clientId };
 
     private static string[]? FiltersOf(IReadOnlyDictionary<string, object?>? offset) =>
         (offset?.GetValueOrDefault(FiltersField) as string)?.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    // Offsets cannot be listed, and a task that never connected leaves a gap in the session numbers.
+    // A listed offset can hide its client ID, and a task that never connected leaves a gap in the session numbers.
     private static async Task<SortedList<int, string[]>> ReadStoredAsync(
         int taskCount,
         Func<int, string> clientIdOf,
