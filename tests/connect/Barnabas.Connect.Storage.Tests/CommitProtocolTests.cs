@@ -257,7 +257,8 @@ public sealed class CommitProtocolTests
         store.Files["topics/+tmp/t/k=b/1f_tmp.json"] = "2\n"u8.ToArray();
         store.Files["logs/t/0/log"] = System.Text.Encoding.UTF8.GetBytes(writeAheadLog);
         var task = await TaskDriver.StartAsync(store, [], SinkFlavor.Hdfs);
-        await task.PutJsonAsync("0");
+        task.Position = nextOffset;
+        await task.PutAsync();
         Assert.Equal(nextOffset, task.Position);
         await task.PutValuesAsync(Enumerable.Range(nextOffset, 4 - nextOffset).Cast<object?>());
         await task.CloseAsync();

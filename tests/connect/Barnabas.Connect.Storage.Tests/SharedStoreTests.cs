@@ -167,15 +167,13 @@ public sealed class SharedStoreTests
     }
 
     [Theory]
-    [InlineData(".hive-staging_1", 0)]
-    [InlineData("_temporary", 0)]
+    [InlineData(".hive-staging_1", 9)]
+    [InlineData("_temporary", 9)]
     [InlineData("_id=1", 5)]
-    public async Task HDFS_offset_recovery_skips_hidden_directories_and_logs_the_file_it_used(string directory, long position)
+    public async Task HDFS_offset_recovery_skips_hidden_directories(string directory, long position)
     {
-        var path = $"topics/t/{directory}/t+0+0000000000+0000000004.json";
-        _store.Files[path] = [];
-        var task = await StartHdfsAtAsync("test", position: 0);
-        Assert.Equal((position, position > 0), (task.Position, task.Warnings.Exists(text => text.Contains(path, StringComparison.Ordinal))));
+        _store.Files[$"topics/t/{directory}/t+0+0000000000+0000000004.json"] = [];
+        Assert.Equal(position, (await StartHdfsAtAsync("test", position: 9)).Position);
     }
 
     [Fact]

@@ -70,6 +70,29 @@ public sealed class WorkerTests : IDisposable
         Assert.Contains("behavior.on.null.values", counts.LastSkipReason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, "old a b c")]
+    [InlineData(2, "old c")]
+    public async Task Files_without_a_commit_log_that_are_ahead_of_the_HDFS_sink_fail_it_until_its_offset_is_altered(long offset, string expected)
+    {
+        var directory = Directory.CreateDirectory(Path.Join(_datasets.Root, "topics/t/day=1")).FullName;
+        await File.WriteAllTextAsync(Path.Join(directory, "t+0+0000000000+0000000001.txt"), "old\n");
+        await using var connect = await ConnectorHarness.StartAsync(() => new StorageSinkConnector(SinkFlavor.Hdfs, TimeProvider.System));
+        await connect.ProduceAsync("t", "a", "b", "c");
+        await connect.ConfigureAsync(TaskDriver.Config($"store.url={_datasets.Url}", "topics=t", "format.class=StringFormat", "flush.size=1"));
+
+        var trace = (await connect.WaitForStateAsync(Tasks.RunState.Failed)).Tasks[0].Trace;
+        Assert.Contains("to 2 if the files have this topic's records, or to 0 to store them all", trace, StringComparison.Ordinal);
+
+        await connect.StopAsync();
+        await connect.AlterOffsetAsync(
+            new Dictionary<string, object?> { ["kafka_topic"] = "t", ["kafka_partition"] = 0L },
+            new Dictionary<string, object?> { ["kafka_offset"] = offset }
+        );
+        await connect.ResumeAsync();
+        await connect.WaitUntilAsync("the records are stored", () => string.Join(' ', _datasets.Lines("topics/t")) == expected);
+    }
+
     [Fact]
     public async Task A_store_outage_is_reported_until_writes_succeed_and_an_offset_reset_stores_the_records_again()
     {

@@ -42,6 +42,10 @@ public sealed class SinkTaskContext
     [Experimental(Experiments.ConnectorHooks)]
     public Func<TopicPartition, long?> LagOf { get; init; } = _ => null;
 
+    /// <summary>Returns the offset of an assigned partition's first record in this put, or else of its next one; null if it is unknown.</summary>
+    [Experimental(Experiments.ConnectorHooks)]
+    public Func<TopicPartition, long?> PositionOf { get; init; } = _ => null;
+
     /// <summary>
     /// Asks the group coordinator whether the task still owns its partitions, and throws <see cref="RetriableException"/> unless it does. Success proves that
     /// no later owner had written anything before the call. Call it during a put, and not concurrently.

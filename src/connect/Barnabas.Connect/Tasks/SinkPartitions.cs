@@ -82,6 +82,10 @@ internal sealed class SinkPartitions(
         }
     }
 
+    /// <summary>The offset after the records that the sink has accepted, or the partition's starting position; null if that is unknown.</summary>
+    public long? PositionOf(TopicPartition partition) =>
+        offsets.Accepted([partition]).TryGetValue(partition, out var offset) ? offset : consumer.KnownPositionAndEpoch(partition)?.Offset;
+
     /// <summary>Finds the starting positions of the partitions that have had no records since they were opened or their topic was re-created.</summary>
     public void FindStarts()
     {

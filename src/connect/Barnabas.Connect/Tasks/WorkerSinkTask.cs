@@ -217,6 +217,7 @@ internal sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             PutTimeSlice = TimeSpan.FromTicks(Math.Min(PutTimeSlice.Ticks, _setup.MaxPollInterval.Ticks / 4)),
             TopicIdOf = _setup.Consumer.FetchedTopicId,
             LagOf = _setup.Consumer.CurrentLag,
+            PositionOf = partition => _partitions.PositionOf(partition),
             ConfirmAssignment = _committer.ConfirmAssignmentAsync,
             GroupId = _setup.GroupId,
             IsInput = topic => _setup.TopicPattern?.IsMatch(topic) ?? _setup.Topics.Contains(topic),

@@ -337,7 +337,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
                 StorageLogMessages.OtherHistoryFound(services.Context.Logger, partition, generation);
             var adopted =
                 services.Takeover is { } takeover && !await HasEntriesAsync()
-                    ? await takeover.FindProgressAsync(partition, generation, now, cancellationToken)
+                    ? await takeover.FindProgressAsync(partition, services.Context.PositionOf(partition) ?? 0, generation, now, cancellationToken)
                     : null;
             return adopted ?? new Progress(generation, Stored: []);
         }

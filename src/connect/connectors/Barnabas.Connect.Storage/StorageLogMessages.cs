@@ -61,13 +61,6 @@ internal static partial class StorageLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Found {Path}, which no commit log accounts for. Assuming that the records of {Partition} below offset {Offset} are stored. "
-            + "If the file belongs to another dataset, stop the connector and alter its offsets."
-    )]
-    public static partial void UnloggedFilesFound(ILogger logger, TopicPartition partition, string path, long offset);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
         Message = "Another user's connector has a commit log of {Partition} in {Directory}. Ignoring existing files and starting at the consumer's position."
     )]
     public static partial void ForeignLogFound(ILogger logger, TopicPartition partition, string directory);

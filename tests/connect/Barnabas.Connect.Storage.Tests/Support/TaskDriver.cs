@@ -36,6 +36,7 @@ internal sealed class TaskDriver : IErrantRecordReporter, ILogger
             Errants = isTolerant ? this : null,
             TopicIdOf = _ => TopicId,
             LagOf = _ => Lag,
+            PositionOf = _ => Position,
             WaitsFor = reason => WaitsFor = reason,
             Warns = warning => StatusWarning = warning,
             Time = clock,

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.ObjectStores;
 using Barnabas.Protocol;
@@ -9,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
-/// Finds the stored records of a partition that is new to this connector. Confluent's HDFS sink keeps its progress in the file names and not in the
-/// consumer group, so it resumes after existing files whatever the connector's name. Not thread-safe.
+/// Finds the stored records of a partition that is new to this connector. Confluent's HDFS sink keeps its progress in the file names, so it resumes after
+/// existing files whatever the connector's name. A file name does not identify the topic, so it never makes this sink skip a record. Not thread-safe.
 /// </summary>
 internal sealed class HdfsTakeover(IFileStore store, StorageConfig config, string connector, string logsDirectory, string extension, ILogger logger)
 {
@@ -20,7 +21,8 @@ internal sealed class HdfsTakeover(IFileStore store, StorageConfig config, strin
     private readonly Dictionary<string, Dictionary<int, LastFile>> _lastFiles = [];
 
     /// <summary>Returns the progress to adopt, or null if no files are known to hold the records of this topic and dataset.</summary>
-    public async Task<Progress?> FindProgressAsync(TopicPartition partition, int generation, long now, CancellationToken cancellationToken)
+    /// <exception cref="ConnectException">Files without a commit log are ahead of the consumer's position.</exception>
+    public async Task<Progress?> FindProgressAsync(TopicPartition partition, long position, int generation, long now, CancellationToken cancellationToken)
     {
         // Commit logs take precedence over file names, because they identify the dataset and also cover routed directories.
         var (logs, foreignLog) = await CompleteOtherLogsAsync(partition, generation, cancellationToken);
@@ -36,7 +38,15 @@ internal sealed class HdfsTakeover(IFileStore store, StorageConfig config, strin
 
         if (await FindLastFileAsync(partition, cancellationToken) is not { } last || last.Generation != generation)
             return null;
-        StorageLogMessages.UnloggedFilesFound(logger, partition, last.Path, last.NextOffset);
+        if (position < last.NextOffset)
+        {
+            throw new ConnectException(
+                $"The connector is at offset {position} of {partition}, but {last.Path} ends at offset {last.NextOffset - 1}, and no commit log shows "
+                    + "whether that file has the records of this topic or of another one with its name. Stop the connector, and alter this partition's "
+                    + $"offset through the REST API: to {last.NextOffset} if the files have this topic's records, or to {position} to store them all."
+            );
+        }
+
         return new Progress(
             generation,
             [new(0, last.NextOffset)],

@@ -199,7 +199,7 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         {
             throw new IOException(
                 $"{error.Message}. If hdfs.user was changed and no other user shares topics.dir, the HDFS superuser must run "
-                    + $"'hdfs dfs -chown -R {user} {_rootPath}/{layout.StateRoot}'. Otherwise see 'HDFS permissions' in docs/connect-storage.md.",
+                    + $"'hdfs dfs -chown -R {user} {_rootPath}/{layout.StateRoot}'. Otherwise see 'HDFS permissions' in docs/reference/connect-storage.md.",
                 error.InnerException
             );
         }
