@@ -43,17 +43,29 @@ public sealed class ConnectorCredentialsTests : IDisposable
     }
 
     [Theory]
-    [InlineData(WorkerLogin, false)]
-    [InlineData(TeamLogin, true)]
-    public void The_producer_login_is_used_with_overridden_bootstrap_servers_only_if_it_differs_from_the_worker_login(string login, bool isUsed)
+    [InlineData(null, TeamLogin, "bootstrap.servers=other:9092", false)]
+    [InlineData(null, TeamLogin, "bootstrap.servers=kafka:9092,other:9092", false)]
+    [InlineData(null, TeamLogin, "sasl.oauthbearer.token.endpoint.url=https://other/token", false)]
+    [InlineData(null, TeamLogin, "security.protocol=SASL_PLAINTEXT", false)]
+    [InlineData("Principal", TeamLogin, "security.protocol=SASL_PLAINTEXT", false)]
+    [InlineData(null, TeamLogin, "bootstrap.servers= kafka:9092", true)]
+    [InlineData(null, TeamLogin, "security.protocol=sasl_ssl", true)]
+    [InlineData("All", TeamLogin, "bootstrap.servers=other:9092", true)]
+    [InlineData("All", WorkerLogin, "bootstrap.servers=other:9092", false)]
+    public void A_connector_redirects_the_producer_login_only_if_the_policy_explicitly_allows_it(string? policy, string login, string setting, bool isUsed)
     {
-        var settings = Settings(("producer.sasl.jaas.config", login));
+        (string, string)[] worker = [("producer.sasl.jaas.config", login), ("producer.sasl.oauthbearer.client.credentials.client.secret", "secret")];
+        var settings = Settings(policy is null ? worker : [.. worker, (ClientOverridePolicy.Key, policy)]);
+        var (key, value) = ("producer.override." + setting.Split('=')[0], setting.Split('=')[1]);
 
-        Assert.Equal(login, settings.For("producer.", new Dictionary<string, string>()).Values["sasl.jaas.config"]);
-        var redirected = settings.For("producer.", new Dictionary<string, string> { ["producer.override.bootstrap.servers"] = "other:9092" });
-        Assert.Equal(isUsed, redirected.Values.ContainsKey("sasl.jaas.config"));
-        Assert.Equal(isUsed ? "producer.sasl.jaas.config with producer.override.bootstrap.servers" : null, redirected.Redirection);
-        Assert.Null(settings.For("producer.", new Dictionary<string, string>()).Redirection);
+        var client = settings.For("producer.", new Dictionary<string, string> { [key] = value });
+
+        Assert.Equal(isUsed ? login : null, client.Values.GetValueOrDefault("sasl.jaas.config"));
+        Assert.Equal(isUsed || policy == "All", client.Values.ContainsValue("secret"));
+        if (!isUsed)
+            Assert.Contains(key, Assert.Throws<ConnectException>(client.RequireLogin).Message, StringComparison.Ordinal);
+        var own = new Dictionary<string, string> { [key] = value, ["producer.override.sasl.jaas.config"] = "own" };
+        Assert.Equal("own", settings.For("producer.", own).RequireLogin()["sasl.jaas.config"]);
     }
 
     [Theory]

@@ -35,11 +35,11 @@ public sealed class SourceDeadLetterTests
         await using var connect = await StartAsync(script, exactlyOnce);
 
         await connect.WaitUntilAsync("all records are counted", () =>
-            connect.Status?.Tasks.GetValueOrDefault(0)?.Records is { Read: 4, Delivered: 1, DeadLettered: 2, Skipped: 1 }
+            connect.Status?.Tasks.GetValueOrDefault(0)?.Records is { Read: 4, Delivered: 1, DeadLettered: 3, Skipped: 0 }
         );
 
-        Assert.Equal(["{nan", """{"n":7}"""], await connect.ReadValuesAsync("dead", 2));
-        var headers = (await connect.ReadDeadLettersAsync(2))[0]
+        Assert.Equal(["{nan", """{"n":7}""", new string('x', 2_000_000)], await connect.ReadValuesAsync("dead", 3));
+        var headers = (await connect.ReadDeadLettersAsync(3))[0]
             .Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!.Value.Span));
         Assert.Equal("""{"position":2}""", headers["__connect.errors.source.offset"]);
         Assert.Equal(("out", "TASK_POLL"), (headers["__connect.errors.target.topic"], headers["__connect.errors.stage"]));
@@ -71,18 +71,31 @@ public sealed class SourceDeadLetterTests
             {
                 Timestamp = future,
             },
-            Record(4, new string('x', 20_000)),
-            Record(5, new string('x', 2_000_000)),
-            Record(6, "last")
+            Record(4, new string('x', 2_000_000)),
+            Record(5, "last")
         );
-        await using var connect = await StartAsync(script, exactlyOnce, "out max.message.bytes=1000", "dead max.message.bytes=10000");
+        await using var connect = await StartAsync(script, exactlyOnce, "out max.message.bytes=1000");
 
         await connect.WaitUntilAsync("all records are counted", () =>
-            connect.Status?.Tasks.GetValueOrDefault(0)?.Records is { Read: 6, Delivered: 2, DeadLettered: 2, Skipped: 2 }
+            connect.Status?.Tasks.GetValueOrDefault(0)?.Records is { Read: 5, Delivered: 2, DeadLettered: 3, Skipped: 0 }
         );
 
         Assert.Equal(["first", "last"], await connect.ReadValuesAsync("out", 2));
-        Assert.Equal(["future", large], (await connect.ReadValuesAsync("dead", 2)).Order());
+        Assert.Equal(["future", large, new string('x', 2_000_000)], (await connect.ReadValuesAsync("dead", 3)).Order());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_record_that_is_too_large_for_the_dead_letter_topic_fails_the_task(bool exactlyOnce)
+    {
+        using var script = Once(Record(1, new string('x', 2000)));
+        await using var connect = await StartAsync(script, exactlyOnce, "out max.message.bytes=1000", "dead max.message.bytes=1000");
+
+        var status = await connect.WaitForStateAsync(RunState.Failed);
+
+        Assert.Contains("is too large for the dead letter topic dead", status.Tasks[0].Trace, StringComparison.Ordinal);
+        Assert.Empty(await connect.GetOffsetsAsync());
     }
 
     [Theory]

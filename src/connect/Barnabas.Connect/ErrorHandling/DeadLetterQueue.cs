@@ -20,7 +20,7 @@ namespace Barnabas.Connect.ErrorHandling;
 /// <param name="task">The task whose records these are.</param>
 /// <param name="producer">The producer; <see cref="CloseAsync"/> closes it.</param>
 /// <param name="admin">Creates the client that looks up and creates the topic.</param>
-/// <param name="logger">Logs records that are too large for the topic.</param>
+/// <param name="logger">Logs a topic that is created with fewer replicas.</param>
 internal sealed class DeadLetterQueue(
     NewTopic topic,
     bool hasContext,
@@ -30,6 +30,9 @@ internal sealed class DeadLetterQueue(
     ILogger logger
 )
 {
+    /// <summary>The size limit of a dead letter. It is above Kafka's, because a record can fail for its size, or fit its topic only compressed.</summary>
+    public const int MaxBytes = 32 * 1024 * 1024;
+
     private const string Prefix = "__connect.errors.";
     private const int ShortMessageLength = 500;
 
@@ -69,39 +72,50 @@ internal sealed class DeadLetterQueue(
         await using var client = admin();
         if ((await client.ListTopicsAsync(cancellationToken: cancellationToken)).Any(listed => listed.Name == topic.Name))
             return;
-        var outcome = (await client.CreateTopicsAsync([topic], cancellationToken: cancellationToken))[topic.Name];
-        if (outcome.Error?.ErrorCode == ErrorCode.InvalidReplicationFactor)
+        var maxBytes = Math.Max(MaxBytes, producer.Options.MaxRequestSizeBytes).ToString(CultureInfo.InvariantCulture);
+        var wanted = topic with { Configs = new Dictionary<string, string?> { ["max.message.bytes"] = maxBytes } };
+        while ((await client.CreateTopicsAsync([wanted], cancellationToken: cancellationToken))[topic.Name].Error is { } error)
         {
-            // The default factor of 3 exceeds the number of brokers in a small cluster.
-            TaskLogMessages.DeadLettersLessReplicated(logger, task, topic.Name, topic.ReplicationFactor);
-            outcome = (await client.CreateTopicsAsync([topic with { ReplicationFactor = -1 }], cancellationToken: cancellationToken))[topic.Name];
+            switch (error.ErrorCode)
+            {
+                case ErrorCode.TopicAlreadyExists:
+                    return;
+                case ErrorCode.InvalidReplicationFactor when wanted.ReplicationFactor != -1:
+                    // The default factor of 3 exceeds the number of brokers in a small cluster.
+                    TaskLogMessages.DeadLettersLessReplicated(logger, task, topic.Name, topic.ReplicationFactor);
+                    wanted = wanted with { ReplicationFactor = -1 };
+                    break;
+                case ErrorCode.PolicyViolation or ErrorCode.InvalidConfig when wanted.Configs != topic.Configs:
+                    // Hosted clusters cap the size of a message.
+                    wanted = wanted with { Configs = topic.Configs };
+                    break;
+                default:
+                    var reason = Denials.OfCreation(error, client.Cluster.Options, topic.Name);
+                    throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {reason}", error);
+            }
         }
-
-        if (outcome.Error is null or { ErrorCode: ErrorCode.TopicAlreadyExists })
-            return;
-        var reason = Denials.OfCreation(outcome.Error, client.Cluster.Options, topic.Name);
-        throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {reason}", outcome.Error);
     }
 
-    /// <summary>
-    /// Returns true when the record is stored or has joined the producer's transaction, or false if it was logged as too large for the topic.
-    /// </summary>
+    /// <summary>Completes when the record is stored or has joined the producer's transaction.</summary>
     /// <exception cref="ConnectException">It could not be written.</exception>
-    internal async Task<bool> WriteAsync(DeadLetter record, RecordFailure failure, CancellationToken cancellationToken)
+    internal async Task WriteAsync(DeadLetter record, RecordFailure failure, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _pendingWrites);
         try
         {
             // The record fit into its original topic, so it may fit with less context. An error message can quote the whole value.
             if (hasContext && (await TrySendAsync(isShort: false) || await TrySendAsync(isShort: true)))
-                return true;
+                return;
             await SendAsync(record, [.. record.Headers], cancellationToken);
-            return true;
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.MessageTooLarge)
         {
-            TaskLogMessages.DeadLetterTooLarge(logger, task, record.Location, topic.Name, error.Message);
-            return false;
+            throw new ConnectException(
+                $"The record {record.Location} is too large for the dead letter topic {topic.Name}: {error.Message.TrimEnd('.')}. Raise the topic's "
+                    + "max.message.bytes, and if the producer rejected the record, producer.override.max.request.size and producer.override.buffer.memory. "
+                    + "To skip the record instead, remove the dead letter topic from the connector's configuration.",
+                error
+            );
         }
         catch (KafkaException error)
         {

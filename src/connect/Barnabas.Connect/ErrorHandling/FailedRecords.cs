@@ -55,10 +55,16 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
         var reason = skipped.Add(record.Location, failure);
         try
         {
-            var isStored = setup.DeadLetters is { } queue && await queue.WriteAsync(DeadLetter.Of(record), failure, cancellationToken);
-            ledger.Records.Settle(isStored ? RecordOutcome.DeadLettered : RecordOutcome.Discarded);
-            if (!isStored)
+            if (setup.DeadLetters is { } queue)
+            {
+                await queue.WriteAsync(DeadLetter.Of(record), failure, cancellationToken);
+                ledger.Records.Settle(RecordOutcome.DeadLettered);
+            }
+            else
+            {
+                ledger.Records.Settle(RecordOutcome.Discarded);
                 ledger.Lose(partition, record.Offset + 1, 1, reason);
+            }
         }
         catch
         {

@@ -186,10 +186,8 @@ internal sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, ID
     private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure)
     {
         Begin();
-        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
-            _uncommitted.DeadLetters++;
-        else
-            Records.Discard();
+        await Setup.DeadLetters!.WriteAsync(letter, failure, Sending);
+        _uncommitted.DeadLetters++;
     }
 
     // An open transaction would block read_committed consumers until it times out. Only the connector can end one whose boundaries it defines.

@@ -29,12 +29,6 @@ internal static partial class TaskLogMessages
     public static partial void GoesOn(ILogger logger, string subject, TimeSpan duration);
 
     [LoggerMessage(
-        Level = LogLevel.Error,
-        Message = "Task {Task}: the record {Record} was skipped and is too large for the dead letter topic {Topic}: {Reason}"
-    )]
-    public static partial void DeadLetterTooLarge(ILogger logger, ConnectorTaskId task, string record, string topic, string reason);
-
-    [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Task {Task}: the cluster has fewer brokers than errors.deadletterqueue.topic.replication.factor ({Factor}). "
             + "Creating the dead letter topic {Topic} with the default replication factor."

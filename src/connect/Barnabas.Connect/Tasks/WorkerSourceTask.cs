@@ -259,10 +259,8 @@ internal sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHand
     private async Task StoreDeadLetterAsync(DeadLetter letter, RecordFailure failure)
     {
         PluginThreads.Leave();
-        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
-            Records.Settle(RecordOutcome.DeadLettered);
-        else
-            Records.Discard();
+        await Setup.DeadLetters!.WriteAsync(letter, failure, Sending);
+        Records.Settle(RecordOutcome.DeadLettered);
     }
 
     // If Kafka accepts the record now, it is sent again in its place, which restores the order.

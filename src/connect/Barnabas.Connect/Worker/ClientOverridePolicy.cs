@@ -34,6 +34,9 @@ internal sealed class ClientOverridePolicy
     public static IReadOnlyList<(string Prefix, ConfigDefinition Definition)> Clients { get; } =
     [("producer.override.", ConfigDefinitions.Producer), ("consumer.override.", ConfigDefinitions.Consumer), ("admin.override.", ConfigDefinitions.Admin)];
 
+    /// <summary>Whether the worker's configuration explicitly lets connectors choose where the logins of its prefixed settings are sent.</summary>
+    public bool AllowsRedirection { get; private init; }
+
     /// <summary>Creates the policy from the worker configuration.</summary>
     /// <exception cref="ConfigException">There is no such policy.</exception>
     public static ClientOverridePolicy Of(ConfigValues worker)
@@ -45,7 +48,7 @@ internal sealed class ClientOverridePolicy
         if (name.EndsWith(ClassSuffix, StringComparison.Ordinal))
             name = name[..^ClassSuffix.Length];
         return Names.Contains(name)
-            ? new ClientOverridePolicy(name, worker.GetList(AllowlistKey))
+            ? new ClientOverridePolicy(name, worker.GetList(AllowlistKey)) { AllowsRedirection = worker.IsGiven(Key) && name is "All" or "Allowlist" }
             : throw new ConfigException(Key, given, $"Unknown policy. Expected one of {string.Join(", ", Names)}");
     }
 

@@ -229,8 +229,6 @@ internal sealed class ConnectWorker : IAsyncDisposable
             SinkTask sink => _sinks.Create(id, sink, secrets.Resolved, configs, clients, mask, listener, logger),
             _ => throw new ConnectException($"Tasks must be a subclass of either SourceTask or SinkTask; {plugin.ClassName} created a {inner.GetType()}"),
         };
-        foreach (var redirection in clients.Redirections)
-            WorkerLogMessages.CredentialsRedirected(logger, id.Connector, redirection);
         task.Records.Mask = mask;
         task.VerifyAccess = clients.VerifyAccessAsync;
         task.Services = PluginServices.Create(clients.Environment, id.Connector, id.Task, Flow) with { Memory = memory };

@@ -7,7 +7,8 @@ namespace Barnabas.Connect.Worker;
 
 /// <summary>
 /// Decides the settings of a connector's Kafka clients. In ascending precedence: defaults, the worker's unprefixed settings, the
-/// worker's settings with the client's prefix, and the connector's overrides. The worker's own credentials are left out.
+/// worker's settings with the client's prefix, and the connector's overrides. The worker's own credentials are left out, and so is
+/// the prefixed login if an override would send it elsewhere.
 /// The security protocol and the trust store are always inherited, so TLS is never dropped. Immutable.
 /// </summary>
 internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverridePolicy policy)
@@ -18,14 +19,13 @@ internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverrid
 
     private const string JaasKey = "sasl.jaas.config";
     private const string ProtocolKey = "security.protocol";
+    private const string ServersKey = "bootstrap.servers";
 
-    // Overriding one of these sends the credentials to another host, or over another protocol.
-    private static readonly string[] DestinationKeys = ["bootstrap.servers", "bootstrap.controllers", "sasl.oauthbearer.token.endpoint.url", ProtocolKey];
+    private static readonly string[] DestinationKeys = [ServersKey, "bootstrap.controllers", "sasl.oauthbearer.token.endpoint.url", ProtocolKey];
     private static readonly string[] CertificateKeys = ["ssl.keystore.location", "ssl.keystore.key"];
-    private static readonly string[] SecretKeys = [JaasKey, "sasl.oauthbearer.client.credentials.client.secret", .. CertificateKeys];
 
     /// <summary>The worker's own <c>bootstrap.servers</c>.</summary>
-    public string WorkerServers => worker.Values.Originals["bootstrap.servers"];
+    public string WorkerServers => worker.Values.Originals[ServersKey];
 
     /// <summary>Whether a setting is part of a client's identity.</summary>
     public static bool IsCredential(string name) =>
@@ -59,9 +59,14 @@ internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverrid
         var inherited = worker.Client(WorkerConfig.Clients.First(client => client.Prefix == prefix).Definition, "", new Dictionary<string, string>());
         var prefixed = PrefixedSettings(prefix);
         var redirect = DestinationKeys.FirstOrDefault(key =>
-            overrides.TryGetValue(key, out var value) && value.Trim() != (prefixed.GetValueOrDefault(key) ?? inherited.GetValueOrDefault(key))?.Trim()
+            overrides.TryGetValue(key, out var value)
+            && Redirects(key, value.Trim(), (prefixed.GetValueOrDefault(key) ?? inherited.GetValueOrDefault(key) ?? "").Trim())
         );
-        if (redirect is not null && prefixed.GetValueOrDefault(JaasKey) == inherited.GetValueOrDefault(JaasKey))
+
+        // A client certificate stays, because its key is never sent.
+        if (redirect is not null && !policy.AllowsRedirection)
+            prefixed = prefixed.Where(pair => !(IsCredential(pair.Key) && pair.Key.StartsWith("sasl.", StringComparison.Ordinal))).ToDictionary();
+        else if (redirect is not null && prefixed.GetValueOrDefault(JaasKey) == inherited.GetValueOrDefault(JaasKey))
             prefixed.Remove(JaasKey);
 
         var settings = new Dictionary<string, string>(defaults ?? []);
@@ -76,12 +81,26 @@ internal sealed class ConnectorClientSettings(WorkerConfig worker, ClientOverrid
             protocol.EndsWith("SSL", StringComparison.OrdinalIgnoreCase)
             && CertificateKeys.Any(inherited.ContainsKey)
             && !CertificateKeys.Any(settings.ContainsKey);
-        var hint = lacksLogin || lacksCertificate ? Hint(prefix, lacksLogin ? JaasKey : "ssl.keystore.*") : null;
-
-        // These credentials may be meant for the other destination, as in Apache Kafka, so they are reported instead of removed.
-        var shared = redirect is null ? null : Array.Find(SecretKeys, key => prefixed.ContainsKey(key) && !overrides.ContainsKey(key));
-        return new ClientSettings(settings, lacksLogin, hint) { Redirection = shared is null ? null : $"{prefix}{shared} with {prefix}override.{redirect}" };
+        var hint =
+            lacksLogin && redirect is not null ? RedirectionHint(prefix, redirect)
+            : lacksLogin || lacksCertificate ? Hint(prefix, lacksLogin ? JaasKey : "ssl.keystore.*")
+            : null;
+        return new ClientSettings(settings, lacksLogin, hint);
     }
+
+    // Whether an override sends a login to another host, or without TLS.
+    private static bool Redirects(string key, string value, string configured) =>
+        key switch
+        {
+            ServersKey => value.Split(',', StringSplitOptions.TrimEntries).Except(configured.Split(',', StringSplitOptions.TrimEntries)).Any(),
+            ProtocolKey => configured.EndsWith("SSL", StringComparison.OrdinalIgnoreCase) && !value.EndsWith("SSL", StringComparison.OrdinalIgnoreCase),
+            _ => value != configured,
+        };
+
+    private static string RedirectionHint(string prefix, string key) =>
+        $"The connector sets {prefix}override.{key}, so its {prefix.TrimEnd('.')} client gets no login from the worker. Set {prefix}override.{JaasKey} in "
+        + $"the connector configuration. To let connectors send {prefix}{JaasKey} to any server, set {ClientOverridePolicy.Key}=All in the worker "
+        + "configuration; that login must differ from the worker's own.";
 
     private static string Hint(string prefix, string setting) =>
         $"The connector's {prefix.TrimEnd('.')} client has no credentials. Set {prefix}{setting} in the worker configuration (each of producer., consumer. "
@@ -107,9 +126,6 @@ internal sealed class ClientSettings(Dictionary<string, string> values, bool lac
 
     /// <summary>How to configure the missing credentials, or null. A missing certificate is not an error: the listener may not require one.</summary>
     public string? CredentialsHint => credentialsHint;
-
-    /// <summary>Names a credential of the worker's configuration and the override that changes its destination; null if there is none.</summary>
-    public string? Redirection { get; init; }
 
     /// <summary>Returns the settings for a client that is about to connect.</summary>
     /// <exception cref="ConnectException">It has no SASL login.</exception>

@@ -5,6 +5,7 @@ using Barnabas.Client.Memory;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Configuration;
+using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Secrets;
 using Barnabas.Connect.Stores;
@@ -36,15 +37,11 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
     private static readonly string[] Prefixes = [Producer, Consumer, Admin];
 
     private readonly List<ClientSettings> _withoutCertificate = [];
-    private readonly HashSet<string> _redirections = [];
 
     public ClientEnvironment Environment => environment;
 
     /// <summary>The task's share of the memory budget; null for the clients of a request.</summary>
     public MemoryShare? Memory { get; init; }
-
-    /// <summary>The <see cref="ClientSettings.Redirection"/> of each client that has been created so far.</summary>
-    public IReadOnlySet<string> Redirections => _redirections;
 
     /// <summary>Whether the producer's <c>bootstrap.servers</c> differ from the worker's. They may still belong to the same cluster.</summary>
     public bool WritesToOtherCluster => ServersOf(Producer) != Normalize(settings.WorkerServers);
@@ -74,7 +71,13 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
 
     public string GroupId(string name) => settings.For(Consumer, connector).Values.GetValueOrDefault("group.id", "connect-" + name);
 
-    public Producer<byte[]?, byte[]?> CreateProducer(string clientId, string? transactionalId, bool isolatesInvalidRecords = false, bool copiesRecords = false)
+    public Producer<byte[]?, byte[]?> CreateProducer(
+        string clientId,
+        string? transactionalId,
+        bool isolatesInvalidRecords = false,
+        bool copiesRecords = false,
+        bool writesDeadLetters = false
+    )
     {
         var preferred = new Dictionary<string, string>
         {
@@ -85,6 +88,8 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
         };
         if (!copiesRecords)
             preferred[MaxInFlight] = "1";
+        if (writesDeadLetters && !copiesRecords)
+            preferred["max.request.size"] = $"{DeadLetterQueue.MaxBytes}";
         var values = Use(settings.For(Producer, connector, preferred, ProducerDefaults));
         if (transactionalId is not null)
         {
@@ -221,8 +226,6 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
         var values = client.RequireLogin();
         if (client.CredentialsHint is not null)
             _withoutCertificate.Add(client);
-        if (client.Redirection is { } redirection)
-            _redirections.Add(redirection);
         return values;
     }
 

@@ -10,6 +10,9 @@ namespace Barnabas.Connect.Worker;
 /// <summary>Creates the dead letter queues of source and sink tasks.</summary>
 internal static class DeadLetterQueues
 {
+    /// <summary>The dead letter topic that a connector names, or an empty string.</summary>
+    public static string TopicOf(ConfigValues values) => values.GetString("errors.deadletterqueue.topic.name").Trim();
+
     /// <summary>Returns null if the connector names no dead letter topic. The queue gets its own producer unless one is passed.</summary>
     public static DeadLetterQueue? Create(
         ConnectorTaskId id,
@@ -21,7 +24,7 @@ internal static class DeadLetterQueues
         (string Name, TopicCreation Creation)? pluginTopic = null
     )
     {
-        var name = pluginTopic?.Name ?? values.GetString("errors.deadletterqueue.topic.name").Trim();
+        var name = pluginTopic?.Name ?? TopicOf(values);
         if (name.Length == 0)
             return null;
         var topic = new NewTopic
@@ -38,7 +41,7 @@ internal static class DeadLetterQueues
             topic,
             values.IsGiven(HeadersKey) ? values.GetBoolean(HeadersKey) : pluginTopic is not null,
             id,
-            producer ?? clients.CreateProducer($"connector-dlq-producer-{id}", transactionalId: null),
+            producer ?? clients.CreateProducer($"connector-dlq-producer-{id}", transactionalId: null, writesDeadLetters: true),
             () => new AdminClient(admin!, clients.Environment),
             clients.Environment.LoggerFactory.CreateLogger("Barnabas.Connect")
         )

@@ -175,18 +175,21 @@ internal sealed class SourceTaskFactory(
                 OffsetsTopic = OffsetsTopicOf(connector) ?? WorkerTopic,
             };
         var topics = clients.CreateTopicCreation($"connector-adminclient-{id}", config.Values.GetBoolean("topic.creation.enable"));
+        var defects = task.FindDefectHandling(configs);
+        var hasDeadLetters = (errors.IsTolerant || defects is not null) && (defects?.Topic ?? DeadLetterQueues.TopicOf(values)).Length > 0;
         var producer = clients.CreateProducer(
             $"connector-producer-{id}",
             preflight is null ? null : TransactionalId(id),
             isolatesInvalidRecords: preflight is null && errors.IsTolerant,
-            copiesRecords: task.ProducesBytes
+            copiesRecords: task.ProducesBytes,
+            writesDeadLetters: preflight is not null && hasDeadLetters
         );
         DeadLetterQueue? deadLetters = null;
         try
         {
             // With exactly-once delivery, dead letters belong to the task's transactions.
-            var (defects, limits) = (task.FindDefectHandling(configs), preflight is null ? null : CreateLimits(producer, topics, clients));
-            if (errors.IsTolerant || defects is not null)
+            var limits = preflight is null ? null : CreateLimits(producer, topics, clients);
+            if (hasDeadLetters)
             {
                 var pluginTopic = defects?.Topic is { } name ? (name, topics) : default((string, TopicCreation)?);
                 deadLetters = DeadLetterQueues.Create(id, values, clients, mask, preflight is null ? null : producer, limits, pluginTopic);

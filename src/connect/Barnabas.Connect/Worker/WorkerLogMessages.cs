@@ -9,11 +9,4 @@ internal static partial class WorkerLogMessages
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Connector {Name} could not be stopped cleanly: {Reason}")]
     public static partial void ConnectorStopFailed(ILogger logger, string name, string reason, Exception error);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Connector {Name} uses the worker's {Redirection}, so it chooses where or how those credentials are sent. "
-            + "Give the connector its own credentials, or restrict connector.client.config.override.policy."
-    )]
-    public static partial void CredentialsRedirected(ILogger logger, string name, string redirection);
 }
