@@ -75,13 +75,13 @@ public sealed class ConnectReferenceTests
         foreach (var variants in _plugins.TransformationNames.GroupBy(name => name.Split('$')[0]))
         {
             var transform = _plugins.CreateTransformation("type", variants.First());
-            AddPlugin(page, [.. variants], transform.GetType(), transform.Config);
+            AddPlugin(page, [.. variants], transform.GetType(), transform.Config.Keys);
         }
         page.AddBlock("## Predicates");
         foreach (var name in _plugins.PredicateNames)
         {
             var predicate = _plugins.CreatePredicate("type", name);
-            AddPlugin(page, [name], predicate.GetType(), predicate.Config);
+            AddPlugin(page, [name], predicate.GetType(), predicate.Config.Keys);
         }
         page.Verify();
     }
@@ -93,21 +93,29 @@ public sealed class ConnectReferenceTests
         var byUse = _plugins
             .ConverterNames.Union(_plugins.HeaderConverterNames)
             .GroupBy(name => (Records: _plugins.ConverterNames.Contains(name), Headers: _plugins.HeaderConverterNames.Contains(name)));
-        foreach (var group in byUse)
+        foreach (var use in byUse)
         {
             page.AddBlock(
-                group.Key switch
+                use.Key switch
                 {
                     (true, true) => "## For keys, values and headers",
                     (true, false) => "## For keys and values only",
                     _ => "## For headers only",
                 }
             );
-            foreach (var name in group)
+            var converters = (
+                from name in use
+                let type = use.Key.Records ? _plugins.CreateConverter("class", name).GetType() : _plugins.CreateHeaderConverter("class", name).GetType()
+                select (Name: name, Type: type, Keys: ((ConfigDef?)type.GetProperty("Definition")?.GetValue(null))?.Keys ?? [])
+            ).ToList();
+            var common = converters[0].Keys.Where(key => converters.TrueForAll(other => other.Keys.Any(own => RowOf(own).SequenceEqual(RowOf(key))))).ToList();
+            if (common.Count > 0)
             {
-                var type = group.Key.Records ? _plugins.CreateConverter("class", name).GetType() : _plugins.CreateHeaderConverter("class", name).GetType();
-                AddPlugin(page, [name], type, (ConfigDef?)type.GetProperty("Definition")?.GetValue(null));
+                page.AddBlock("All converters of this section have these keys:");
+                AddKeys(page, common);
             }
+            foreach (var (name, type, keys) in converters)
+                AddPlugin(page, [name], type, [.. keys.ExceptBy(common.Select(key => key.Name), key => key.Name)]);
         }
         page.Verify();
     }
@@ -115,28 +123,28 @@ public sealed class ConnectReferenceTests
     private static IReadOnlyList<ConnectKey> ReadWorkerKeys(string fieldName) =>
         Assert.IsType<ConfigDef>(typeof(WorkerConfig).GetField(fieldName, BindingFlags.NonPublic | BindingFlags.Static)?.GetValue(null)).Keys;
 
-    private static void AddPlugin(ReferencePage page, string[] classNames, Type type, ConfigDef? definition)
+    private static void AddPlugin(ReferencePage page, string[] classNames, Type type, IReadOnlyList<ConnectKey> keys)
     {
         page.AddBlock($"### {classNames[0].Split('$')[0].Split('.')[^1]}\n{ReadSummary(type)}");
         page.AddBlock($"Class: {string.Join(" or ", classNames.Select(Code))}");
-        if (definition is { Keys.Count: > 0 })
-            AddKeys(page, definition.Keys);
+        var byUse = keys.ToLookup(key => key.Documentation == "Only the default is supported.");
+        if (byUse[false].Any())
+            AddKeys(page, byUse[false]);
+        if (byUse[true].Any())
+            page.AddBlock($"These keys support only their defaults:\n{string.Join(",\n", byUse[true].Select(key => Code($"{key.Name}={key.Default}")))}.");
     }
 
     private static void AddKeys(ReferencePage page, IEnumerable<ConnectKey> keys) =>
-        page.AddTable(
-            ["key", "description", "type", "default", "valid values"],
-            keys.Select(key =>
-                new[]
-                {
-                    Code(key.Name),
-                    Escape(key.Documentation),
-                    key.Type.ToString().ToLowerInvariant(),
-                    key.IsRequired ? "(required)" : Code(key.Default),
-                    Code(key.Validator?.Describe()),
-                }
-            )
-        );
+        page.AddTable(["key", "description", "type", "default", "valid values"], keys.Select(RowOf));
+
+    private static string[] RowOf(ConnectKey key) =>
+        [
+            Code(key.Name),
+            Escape(key.Documentation),
+            key.Type.ToString().ToLowerInvariant(),
+            key.IsRequired ? "(required)" : Code(key.Default),
+            Code(key.Validator?.Describe()),
+        ];
 
     /// <summary>Converts the summary in a type's XML documentation to Markdown.</summary>
     private static string ReadSummary(Type type)
