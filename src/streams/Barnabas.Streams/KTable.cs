@@ -183,15 +183,11 @@ public sealed class KTable<TKey, TValue>
             TopicProperties = suppressed.TopicProperties,
         };
         Rows.EnableSendingOldValues(must: true);
-        _builder.Add(NodeKind.Processor, own, Name, _ => new SuppressNode<TKey, TValue>(
-            own,
-            store.Name,
-            (long)grace.TotalMilliseconds,
-            suppressed.Wait is null,
-            suppressed.Buffer
-        ));
+        var (rows, wait) = (new SuppressedRows<TKey, TValue>(Rows, store.Name), (long)grace.TotalMilliseconds);
+        var aggregations = suppressed.Wait is null ? _builder.Topology.WindowedAggregationsOf(Name) : null;
+        _builder.Add(NodeKind.Processor, own, Name, _ => new SuppressNode<TKey, TValue>(own, rows, wait, aggregations, suppressed.Buffer));
         _builder.AttachStore(own, store);
-        return new KTable<TKey, TValue>(_builder, own, Keys, Values, new SuppressedRows<TKey, TValue>(Rows, store.Name));
+        return new KTable<TKey, TValue>(_builder, own, Keys, Values, rows);
     }
 
     /// <summary>Converts the table to its changelog stream. A deleted row becomes a tombstone.</summary>

@@ -53,6 +53,8 @@ public sealed record BufferConfig
 
     internal bool EmitsEarly { get; private init; }
 
+    internal bool IsBounded => MaxRecords < long.MaxValue || MaxBytes < long.MaxValue;
+
     /// <summary>Creates a bounded buffer that emits its oldest records early when it is full.</summary>
     public static BufferConfig EmitEarlyWhenFull(long maxRecords = long.MaxValue, long maxBytes = long.MaxValue) =>
         new()

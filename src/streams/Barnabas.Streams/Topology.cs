@@ -438,6 +438,10 @@ public sealed class Topology
         }
     }
 
+    /// <summary>The nearest windowed aggregations that reach a node without a repartition topic.</summary>
+    internal IReadOnlyList<string> WindowedAggregationsOf(string name) =>
+        _nodes[name].Grace is null ? [.. _nodes[name].Parents.SelectMany(WindowedAggregationsOf).Distinct()] : [name];
+
     /// <summary>Combines all non-global sub-topologies into one.</summary>
     internal Subtopology Whole() => new(0, [.. Subtopologies().Where(part => !part.IsGlobal).SelectMany(part => part.Nodes)]);
 

@@ -30,7 +30,9 @@ internal sealed record Aggregator<TKey, TValue, TAggregate>(Func<Maybe<TAggregat
         // The timestamp of an aggregate is the maximum timestamp of its records.
         var time = old.HasValue ? Math.Max(old.Value.Timestamp, record.Timestamp) : record.Timestamp;
         var aggregate = Add(record.Key, record.Value, before);
-        aggregates.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, OldValue(aggregates, row, before, task));
+        // A second lookup of a missing row would read from disk again.
+        var forwarded = old.HasValue || !task.CorrectsJavaFaults ? OldValue(aggregates, row, before, task) : default;
+        aggregates.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, forwarded);
     }
 
     /// <summary>

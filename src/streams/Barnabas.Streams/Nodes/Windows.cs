@@ -6,23 +6,38 @@ using Barnabas.Streams.State;
 
 namespace Barnabas.Streams.Nodes;
 
+/// <summary>The untyped view of a windowed aggregation.</summary>
+internal interface IWindowNode
+{
+    /// <summary>Whether a window is still open when the time is exactly its end plus the grace period.</summary>
+    bool IncludesEnd { get; }
+
+    bool HasClosed(Window window);
+
+    /// <summary>Makes the node treat the windows that a downstream <c>Suppress</c> has closed as closed too.</summary>
+    void CloseWith(IFinalResults results);
+}
+
 /// <summary>Base class for windowed aggregations. Results are emitted on every update, or once when the window closes.</summary>
 /// <param name="name">The node name.</param>
 /// <param name="rows">The result table.</param>
 /// <param name="isAtClose">Whether results are emitted only when the window closes.</param>
 internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, StoredRows<Windowed<TKey>, TAggregate> rows, bool isAtClose)
     : Node<Windowed<TKey>, Change<TAggregate>>(name),
-        IReceiver<TKey, TValue>
+        IReceiver<TKey, TValue>,
+        IWindowNode
 {
-    // Marks are committed as offset metadata, which brokers limit to 4,096 characters by default.
-    private const int MaxMarkBytes = 1_024;
-
+    private readonly HashSet<IFinalResults> _finalResults = [];
+    private IWindowNode[] _cogroup = [];
+    private long _newest = -1;
     private string? _newestMark;
+
+    public virtual bool IncludesEnd => true;
 
     protected KeyValueStore<Windowed<TKey>, TAggregate> Results { get; private set; } = null!;
 
     /// <summary>The highest timestamp that this node has seen.</summary>
-    protected long ObservedStreamTime { get; private set; } = -1;
+    protected long ObservedStreamTime => _newest;
 
     /// <summary>Whether the current record has missed a window. It is reported once, however many it has missed.</summary>
     protected bool IsLate { get; set; }
@@ -37,11 +52,13 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
         // Each node of a cogroup has its own time. Its position names the mark, because generated node names change with the topology.
         var position = rows.CogroupNodes.IndexOf(Name);
         var mark = rows.Name + ":time" + (position > 0 ? position.ToString(CultureInfo.InvariantCulture) : "");
-        if (!task.Marks.ContainsKey(mark) && CommitMetadata.SizeOf(task.Marks.Keys.Append(mark)) > MaxMarkBytes)
-            return;
-        (_newestMark, ObservedStreamTime) = (mark, Math.Max(ObservedStreamTime, task.Marks.GetValueOrDefault(mark, -1)));
-        task.Marks[mark] = ObservedStreamTime;
+        _newestMark = CommitMetadata.TryTrackTime(task.Marks, mark, ref _newest);
+        _cogroup = [.. rows.CogroupNodes.Select(task.NodeOf).Cast<IWindowNode>()];
     }
+
+    public bool HasClosed(Window window) => IsClosedAt(window, ClosedUntil);
+
+    public void CloseWith(IFinalResults results) => _finalResults.Add(results);
 
     public void Receive(in Record<TKey, TValue> record)
     {
@@ -52,7 +69,7 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
         }
         if (record.Timestamp > ObservedStreamTime && _newestMark is not null)
             Task.Marks[_newestMark] = record.Timestamp;
-        ObservedStreamTime = Math.Max(ObservedStreamTime, record.Timestamp);
+        _newest = Math.Max(_newest, record.Timestamp);
         // Adding the record advances the store's time, which can expire the windows that the record closes. It never changes one of them.
         if (isAtClose)
             EmitClosedWindows(record);
@@ -71,7 +88,19 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
     /// </summary>
     protected bool HasExpired(Windowed<TKey> row) => rows.CogroupNodes.Count > 1 && Task.CorrectsJavaFaults && Results.HasExpired(row);
 
-    protected virtual bool IsClosedAt(Window window, long closedUntil) => window.End < closedUntil;
+    /// <summary>Whether another input has closed a window, so that its final result has been emitted or is in the cogroup's cache.</summary>
+    protected bool IsFinal(Window window)
+    {
+        if (_finalResults.Count == 0)
+            return false;
+        foreach (var results in _finalResults)
+            if (results.HasClosed(window))
+                return true;
+        foreach (var input in _cogroup)
+            if (input.HasClosed(window))
+                return true;
+        return false;
+    }
 
     protected abstract bool Takes(in Record<TKey, TValue> record);
 
@@ -79,6 +108,8 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
 
     /// <summary>Returns the range of store timestamps of the windows that have closed since the last emission, or null if there are none.</summary>
     protected abstract (long From, long To)? NewlyClosedRange(long last);
+
+    private bool IsClosedAt(Window window, long closedUntil) => IncludesEnd ? window.End < closedUntil : window.End <= closedUntil;
 
     private void EmitClosedWindows(in Record<TKey, TValue> record)
     {
@@ -126,9 +157,9 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
     bool isAtClose
 ) : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
 {
-    protected override long ClosedUntil => ObservedStreamTime - windows.Grace;
+    public override bool IncludesEnd => false;
 
-    protected override bool IsClosedAt(Window window, long closedUntil) => window.End <= closedUntil;
+    protected override long ClosedUntil => ObservedStreamTime - windows.Grace;
 
     protected override bool Takes(in Record<TKey, TValue> record) => combination.Takes(record);
 
@@ -140,7 +171,7 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
         {
             hasWindow = true;
             var row = new Windowed<TKey>(record.Key, window);
-            if (window.End > ClosedUntil && !HasExpired(row))
+            if (window.End > ClosedUntil && !HasExpired(row) && !IsFinal(window))
                 combination.AddTo(record, row, Results, Task);
             else
                 IsLate = true;
@@ -187,7 +218,7 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
             aggregate = Maybe.Of(combination.Merge!(key, aggregate, result.Value));
             window = new Window(Math.Min(window.Start, session.Window.Start), Math.Max(window.End, session.Window.End));
         }
-        if (window.End < ClosedUntil)
+        if (window.End < ClosedUntil || IsFinal(window))
         {
             IsLate = true;
             return;
@@ -354,7 +385,7 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
     private void Change(in Record<TKey, TValue> record, long start, Maybe<ValueAndTimestamp<TAggregate>> before)
     {
         var row = new Windowed<TKey>(record.Key, new(start, start + windows.DifferenceMilliseconds));
-        if (row.Window.End < ClosedUntil || HasExpired(row))
+        if (row.Window.End < ClosedUntil || HasExpired(row) || IsFinal(row.Window))
         {
             IsLate = true;
             return;
@@ -370,6 +401,7 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
         if (!newer.HasValue || newer.Value.Timestamp <= record.Timestamp)
             return;
         var row = new Windowed<TKey>(record.Key, new(record.Timestamp + 1, record.Timestamp + 1 + windows.DifferenceMilliseconds));
-        Results.Change(record.WithKey(row).WithValue(newer.Value.Value).At(newer.Value.Timestamp), record.Timestamp, default);
+        if (!IsFinal(row.Window))
+            Results.Change(record.WithKey(row).WithValue(newer.Value.Value).At(newer.Value.Timestamp), record.Timestamp, default);
     }
 }

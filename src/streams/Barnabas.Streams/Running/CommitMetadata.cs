@@ -11,8 +11,21 @@ internal static class CommitMetadata
 {
     private const byte WithMarks = 2;
 
+    // Brokers limit offset metadata to 4,096 characters by default.
+    private const int MaxTimeMarkBytes = 1_024;
+
     /// <summary>The size of the marks with these names, in bytes.</summary>
     public static int SizeOf(IEnumerable<string> marks) => marks.Sum(name => sizeof(int) + name.Length + sizeof(long));
+
+    /// <summary>Adds a mark for a node's time, and advances that time to the committed one.</summary>
+    /// <returns>The name of the mark, or null if it does not fit.</returns>
+    public static string? TryTrackTime(Dictionary<string, long> marks, string name, ref long time)
+    {
+        if (!marks.ContainsKey(name) && SizeOf(marks.Keys.Append(name)) > MaxTimeMarkBytes)
+            return null;
+        marks[name] = time = Math.Max(time, marks.GetValueOrDefault(name, -1));
+        return name;
+    }
 
     public static string Write(long time, IReadOnlyDictionary<string, long> marks)
     {

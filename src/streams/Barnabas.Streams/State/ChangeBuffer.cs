@@ -47,6 +47,7 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
     private const int IndexPrefix = 1 + sizeof(long);
     private const int PageSize = 128;
     private const int MaxUnloggedKeys = 4_096;
+    private const int MaxHeldValueBytes = 256;
     private const string VersionHeader = "v";
     private const byte Version = 3;
 
@@ -56,13 +57,24 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
     private static readonly RecordHeader[] Headers = [new(VersionHeader, new byte[] { Version })];
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
-    private readonly OrderedDictionary<byte[], bool> _unwritten = new(ByteOrder.Instance);
 
-    // All index entries up to _loadedUntil.
+    // The changelog value of each changed key: null after a removal, and empty if it is too large to hold and must be read from the store.
+    private readonly OrderedDictionary<byte[], byte[]?> _unwritten = new(ByteOrder.Instance);
+
+    // All index entries up to _loadedUntil, which is null if there are no others.
     private readonly SortedSet<byte[]> _oldest = new(ByteOrder.Instance);
-    private byte[] _loadedUntil = [Index];
+    private byte[]? _loadedUntil = [Index];
+    private byte[] _name = [];
+
+    // Null until it is first needed.
     private (long Count, long Bytes)? _size;
     private int _tableSize = JavaHashOrder.SmallestTable;
+
+    /// <summary>
+    /// Whether a change takes over the time and the last emitted value of the change that it replaces. If not, the store is written without a lookup, which is
+    /// the main cost on disk. The time must then depend only on the key, and the size of the buffer must not be used.
+    /// </summary>
+    public bool MergesChanges { get; set; }
 
     public long Count => Size.Count;
 
@@ -86,22 +98,30 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
     {
         var key = keys.BytesOf(record.Key, _buffer, new SerializationContext(changelog, IsKey: true))!;
         var (old, now) = (BytesOf(record.Value.Old), BytesOf(record.Value.New));
-        var before = Find(key);
-        var waiting = new BufferedChange(before?.Time ?? time, key, before is null ? old : before.Prior, old, now, record.Timestamp, origin, record.Headers);
+        var before = MergesChanges ? Find(key) : null;
+        var prior = before is null && MergesChanges ? old : before?.Prior;
+        var waiting = new BufferedChange(before?.Time ?? time, key, prior, old, now, record.Timestamp, origin, record.Headers);
         Write(waiting);
         var loggedLength = _buffer.WrittenCount;
         if (origin.Source is { } source)
             WriteSource(source);
         Keep(waiting, _buffer.WrittenSpan, loggedLength, before);
-        MarkChanged(key);
+        if (log is not null)
+            _unwritten[key] = loggedLength <= MaxHeldValueBytes ? _buffer.WrittenSpan[..loggedLength].ToArray() : [];
     }
 
-    /// <summary>Emits the oldest change, and then removes it.</summary>
+    /// <summary>Emits the oldest change, and then removes it. If its index entry is outdated, only that entry is removed.</summary>
     /// <param name="emit">Receives the change.</param>
     /// <param name="usesPrior">Whether its old value is the one that was last emitted. Java's library uses that of the last buffered update.</param>
     public void TakeOldest(Action<Record<TKey, Change<TValue>>, RecordOrigin> emit, bool usesPrior)
     {
-        var oldest = Find(Oldest()!.AsSpan(IndexPrefix))!;
+        var name = Oldest()!;
+        // An index entry is outdated after a crash of a buffer without a changelog, and after a change of the window size.
+        if (Find(name[IndexPrefix..]) is not { } oldest || oldest.Time != TimeOf(name))
+        {
+            RemoveFromIndex(name);
+            return;
+        }
         var change = new Change<TValue>(ValueOf(oldest.New), ValueOf(usesPrior ? oldest.Prior : oldest.Old));
         emit(
             new(
@@ -112,22 +132,23 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
             ),
             oldest.Origin
         );
-        Drop(oldest);
-        MarkChanged(oldest.Key);
+        Drop(oldest, name);
+        if (log is not null)
+            _unwritten[oldest.Key] = null;
     }
 
     /// <summary>Returns the last emitted value of a key that has a buffered change, or no value if the key is not buffered.</summary>
     public Maybe<Maybe<TValue>> PriorValueOf(TKey key) =>
-        Find(keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true))) is { } waiting ? new(ValueOf(waiting.Prior), true) : default;
+        Find(keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true))!) is { } waiting ? new(ValueOf(waiting.Prior), true) : default;
 
     public void WriteChanges()
     {
-        foreach (var key in JavaHashOrder.Of(_unwritten.Keys, HashOf, ref _tableSize))
+        foreach (var (key, value) in JavaHashOrder.Of(_unwritten, static change => HashOf(change.Key), ref _tableSize))
         {
-            if (entries.Find([Data, .. key]) is { } entry)
+            if (value is [] && entries.Find(DataNameOf(key)) is { } entry)
                 log?.Invoke(key, new(entry.Value.AsMemory(0, (int)entry.Timestamp)), null, Headers);
             else
-                log?.Invoke(key, null, null, []);
+                log?.Invoke(key, value, null, value is null ? [] : Headers);
         }
         _unwritten.Clear();
     }
@@ -137,7 +158,7 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
         if (value is null)
         {
             if (Find(key) is { } waiting)
-                Drop(waiting);
+                Drop(waiting, IndexNameOf(waiting));
             return;
         }
         if (headers.LastOrDefault(header => header.Key == VersionHeader).Value is not { Length: 1 } version || version.Span[0] != Version)
@@ -159,46 +180,53 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
 
     private static long TimeOf(byte[] indexName) => BinaryPrimitives.ReadInt64BigEndian(indexName.AsSpan(1)) ^ long.MinValue;
 
-    private BufferedChange? Find(ReadOnlySpan<byte> key) => entries.Find([Data, .. key]) is { } entry ? Read(key.ToArray(), entry.Value) : null;
+    // Valid until the next call.
+    private ReadOnlySpan<byte> DataNameOf(byte[] key)
+    {
+        if (_name.Length <= key.Length)
+            _name = new byte[2 * (1 + key.Length)];
+        _name[0] = Data;
+        key.CopyTo(_name, 1);
+        return _name.AsSpan(0, 1 + key.Length);
+    }
+
+    private BufferedChange? Find(byte[] key) => entries.Find(DataNameOf(key)) is { } entry ? Read(key, entry.Value) : null;
 
     private byte[]? Oldest()
     {
-        while (_oldest.Count == 0 && Count > 0 && entries.Range([.. _loadedUntil, 0], null, PageSize) is [.., var last] page)
+        if (_oldest.Count == 0 && _loadedUntil is not null)
         {
-            _loadedUntil = last.Key;
-            foreach (var name in page.Select(entry => entry.Key))
-            {
-                // A crash can leave an index entry without its data in a buffer that has no changelog.
-                if (Find(name.AsSpan(IndexPrefix))?.Time == TimeOf(name))
-                    _oldest.Add(name);
-                else
-                    entries.Remove(name);
-            }
+            var page = entries.Range([.. _loadedUntil, 0], null, PageSize);
+            _loadedUntil = page.Count == PageSize ? page[^1].Key : null;
+            foreach (var entry in page)
+                _oldest.Add(entry.Key);
         }
         return _oldest.Min;
     }
 
     private void Keep(BufferedChange waiting, ReadOnlySpan<byte> stored, int loggedLength, BufferedChange? before)
     {
-        _size = (Count + (before is null ? 1 : 0), Bytes + waiting.Size - (before?.Size ?? 0));
+        if (_size is var (count, bytes))
+            _size = (count + (before is null ? 1 : 0), bytes + waiting.Size - (before?.Size ?? 0));
         if (before?.Time != waiting.Time)
             AddToIndex(IndexNameOf(waiting));
-        entries.Put([Data, .. waiting.Key], stored, loggedLength);
+        entries.Put(DataNameOf(waiting.Key), stored, loggedLength);
         if (before is not null && before.Time != waiting.Time)
             RemoveFromIndex(IndexNameOf(before));
     }
 
-    private void Drop(BufferedChange waiting)
+    private void Drop(BufferedChange waiting, byte[] indexName)
     {
-        _size = (Count - 1, Bytes - waiting.Size);
-        entries.Remove([Data, .. waiting.Key]);
-        RemoveFromIndex(IndexNameOf(waiting));
+        if (_size is var (count, bytes))
+            _size = (count - 1, bytes - waiting.Size);
+        entries.Remove(DataNameOf(waiting.Key));
+        RemoveFromIndex(indexName);
     }
 
     private void AddToIndex(byte[] name)
     {
         entries.Put(name, [], 0);
-        if (ByteOrder.Instance.Compare(name, _loadedUntil) > 0 || !_oldest.Add(name) || _oldest.Count <= 2 * PageSize)
+        if (_loadedUntil is not null && ByteOrder.Instance.Compare(name, _loadedUntil) > 0 || !_oldest.Add(name) || _oldest.Count <= 2 * PageSize)
             return;
         _oldest.Remove(_oldest.Max!);
         _loadedUntil = _oldest.Max!;
@@ -208,12 +236,6 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
     {
         entries.Remove(name);
         _oldest.Remove(name);
-    }
-
-    private void MarkChanged(byte[] key)
-    {
-        if (log is not null)
-            _unwritten.TryAdd(key, true);
     }
 
     private byte[]? BytesOf(Maybe<TValue> value) =>
@@ -287,7 +309,7 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
         IReadOnlyList<RecordHeader> Headers
     )
     {
-        public bool HasSamePrior { get; } = Prior is null ? Old is null : Old is not null && Prior.AsSpan().SequenceEqual(Old);
+        public bool HasSamePrior => Prior is null ? Old is null : Old is not null && Prior.AsSpan().SequenceEqual(Old);
 
         /// <summary>The size in bytes, as Kafka Streams for Java calculates it.</summary>
         public long Size =>

@@ -28,7 +28,12 @@ internal readonly struct JavaWriter(IBufferWriter<byte> output)
         output.Write(array);
     }
 
-    public void Text(string text) => Array(Encoding.UTF8.GetBytes(text));
+    public void Text(string text)
+    {
+        var length = Encoding.UTF8.GetByteCount(text);
+        Int32(length);
+        output.Advance(Encoding.UTF8.GetBytes(text, output.GetSpan(length)));
+    }
 }
 
 /// <summary>Reads the format that <c>JavaWriter</c> writes.</summary>
