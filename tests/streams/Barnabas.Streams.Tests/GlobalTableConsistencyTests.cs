@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.Client.Admin;
+using Barnabas.Client.Producer;
 using Barnabas.Protocol;
 using Barnabas.Testing;
 
@@ -72,6 +73,21 @@ public sealed class GlobalTableConsistencyTests
             Assert.Null((await admin.CreateTopicsAsync([new NewTopic { Name = "in", PartitionCount = 1 }]))["in"].Error);
             await world.ProduceAsync(Enumerable.Repeat(("a", "new"), newRecords));
             Assert.Contains("re-created", (await Assert.ThrowsAsync<KafkaException>(() => streams.Completion)).Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_global_table_reads_partitions_that_are_added_while_it_runs() => Simulation.RunAsync(1, Simulated.OneNode, async world =>
+        {
+            await world.ProduceAsync([("a", "row")]);
+            var builder = new StreamsBuilder();
+            Define(builder);
+            await using var streams = await world.StartAsync(builder, TestBed.With(("metadata.max.age.ms", "5000")));
+            await using var admin = new AdminClient(new() { BootstrapServers = [world.BootstrapServers] }, world.Environment);
+            Assert.Null((await admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { ["in"] = new(2) }))["in"].Error);
+            await using var producer = new Producer<string, string>(new() { BootstrapServers = [world.BootstrapServers] }, environment: world.Environment);
+            await producer.ProduceAsync(new("in", "b", "row") { Partition = 1 });
+            await Task.Delay(TimeSpan.FromSeconds(10), world.Time);
+            Assert.Equal(["a", "b"], streams.Store<string, string>("rows").All().Select(row => row.Key));
         });
 
     private static void Define(StreamsBuilder builder) => builder.GlobalTable<string, string>("in", materialized: new() { Name = "rows" });

@@ -46,10 +46,7 @@ public sealed class StoreReconfigurationTests
     [InlineData(true, false)]
     [InlineData(true, true)]
     [InlineData(false, false)]
-    public async Task A_previously_optimized_table_without_a_backfill_marker_keeps_its_checkpointed_rows_or_starts_empty_with_a_warning(
-        bool isOnDisk,
-        bool isFormat1
-    )
+    public async Task A_previously_optimized_table_without_a_backfill_marker_keeps_its_rows(bool isOnDisk, bool isFormat1)
     {
         await using var cluster = await TestBed.StartAsync(("in", 1), ("out", 1));
         await cluster.WriteAsync("in", ("a", "row"));
@@ -65,9 +62,24 @@ public sealed class StoreReconfigurationTests
         }
 
         await using var streams = await StartAsync(cluster, Table, options => isOnDisk ? options : options with { StoreEngine = null });
-        Assert.Equal(isOnDisk, streams.Store<string, string>("rows").TryGet("a", out _));
-        Assert.Equal(!isOnDisk, _events.Contains(nameof(RunningLogMessages.TableStartsEmpty)));
+        Assert.True(streams.Store<string, string>("rows").TryGet("a", out _));
     }
+
+    [Fact]
+    public Task A_renamed_table_loads_the_rows_that_were_read_before() => Simulation.RunAsync(1, Simulated.OneNode, async world =>
+        {
+            var names = new List<string>();
+            foreach (var name in (string[])["first", "second"])
+            {
+                names.Add(name);
+                await world.ProduceAsync([(name, "row")]);
+                var builder = new StreamsBuilder();
+                builder.Table<string, string>("in", materialized: new() { Name = name, IsCached = false }).ToStream().To("out");
+                await using var streams = await world.StartAsync(builder);
+                Assert.Equal(names, (await world.ReadUntilAsync<string>(read => read.Contains((name, "row")))).Select(record => record.Key));
+                Assert.Equal(names, streams.Store<string, string>(name).All().Select(row => row.Key));
+            }
+        });
 
     [Theory]
     [InlineData(ProcessingGuarantee.AtLeastOnce, false)]

@@ -11,8 +11,8 @@ namespace Barnabas.Streams.Running;
 
 /// <summary>
 /// Writes a store's rows to its changelog if the previous version of the application did not use that changelog. This happens before the store is restored. If
-/// the store had no changelog, the rows come from its local files. If it was restored from its input topic (<c>topology.optimization</c>), they come from that
-/// topic. Used by one stream thread.
+/// the store had no changelog, the rows come from its local files. If it is a table that is new, renamed or was restored from its input topic
+/// (<c>topology.optimization</c>), they come from that topic. Used by one stream thread.
 /// </summary>
 internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, RecordCollector collector, Committer committer)
 {
@@ -37,21 +37,20 @@ internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, Re
                     SetMark(active.Task, mark, 0);
                     new SkippedOffsets(active.Task, topic).StartTracking(active.CommittedOf(topic));
                 }
-                else if (active.Task.Marks.ContainsKey(mark) || await HasCheckpointOfAsync(active, store, topic))
+                else if (active.Task.Marks.ContainsKey(mark) || await LacksRowsAsync(active, store, topic))
                 {
                     await CopyTopicAsync(active, store, abort);
                 }
             }
         }
 
-        // Offsets that were committed by Java or an earlier release have no mark.
-        async Task<bool> HasCheckpointOfAsync(ActiveTask active, TaskStore store, string topic)
+        // A new table has no mark, nor do offsets that were committed by Java or an earlier release.
+        async Task<bool> LacksRowsAsync(ActiveTask active, TaskStore store, string topic)
         {
-            if (store.UnverifiedCheckpoint is not { } checkpoint || checkpoint.Offset != active.CommittedOf(topic))
+            if (!active.Task.HasBegun && active.CommittedOf(topic) > 0 && await IsChangelogEmptyAsync(store, abort))
+                return true;
+            if (store.UnverifiedCheckpoint is not { } checkpoint || checkpoint.Offset != active.CommittedOf(topic) || checkpoint.TopicId == Uuid.Zero)
                 return false;
-            // Without a topic ID: an empty changelog cannot be the topic of that offset.
-            if (checkpoint.TopicId == Uuid.Zero)
-                return checkpoint.Offset > 0 && await IsChangelogEmptyAsync(store, abort);
             if (!topicIds.TryGetValue(topic, out var id))
                 topicIds[topic] = id = (await instance.Admin.DescribeTopicsAsync([topic], cancellationToken: abort))[topic].Value.TopicId;
             return id == checkpoint.TopicId;

@@ -19,6 +19,7 @@ internal sealed class GlobalTables : IAsyncDisposable
     // The global tables on disk, by topic, with the offset that each partition has been applied to.
     private readonly Dictionary<string, (TaskStore Store, long[] Offsets)> _tables = new(StringComparer.Ordinal);
     private long _lastCheckpoint;
+    private object? _checkedTopics;
 
     private GlobalTables(StreamsInstance instance, Subtopology part)
     {
@@ -62,6 +63,7 @@ internal sealed class GlobalTables : IAsyncDisposable
     {
         while (!stop.IsCancellationRequested)
         {
+            AssignNewPartitions();
             await ReadAsync(CancellationToken.None);
             Task.PunctuateByClock();
             _instance.Dropped.Log();
@@ -100,6 +102,28 @@ internal sealed class GlobalTables : IAsyncDisposable
         IsLoaded = true;
         // The caller must not continue on the global stream thread.
         await System.Threading.Tasks.Task.Yield();
+    }
+
+    // Only a refresh of the consumer's metadata, which replaces the snapshot, can show new partitions.
+    private void AssignNewPartitions()
+    {
+        var topics = _consumer.Cluster.Metadata.Current.Topics;
+        if (ReferenceEquals(topics, _checkedTopics))
+            return;
+        _checkedTopics = topics;
+        var added = Task
+            .Topics.SelectMany(name =>
+                Enumerable.Range(0, topics.TryGetValue(name, out var topic) ? topic.Partitions.Count : 0).Select(number => new TopicPartition(name, number))
+            )
+            .Except(_consumer.Assignment)
+            .ToList();
+        if (added.Count == 0)
+            return;
+        _consumer.Assign([.. _consumer.Assignment, .. added]);
+        _consumer.SeekToBeginning(added);
+        foreach (var partition in added)
+            if (_tables.TryGetValue(partition.Topic, out var table))
+                _tables[partition.Topic] = (table.Store, [.. table.Offsets, 0]);
     }
 
     private async Task ReadAsync(CancellationToken stop)

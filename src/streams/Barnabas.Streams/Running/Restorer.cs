@@ -42,11 +42,6 @@ internal sealed class Restorer(StreamsInstance instance, int thread) : IAsyncDis
                 var end = ends![changelog.Partition].Value.Offset;
                 Open(new(active.Task, changelog, changelog.IsSource ? Math.Min(end, active.CommittedOf(changelog.Partition.Topic)) : end));
             }
-            foreach (var store in active.Task.Stores.Where(store => store.Definition.IsLogged && !active.Task.HasBegun))
-            {
-                if (store.TableTopic is { } topic && active.CommittedOf(topic) is > 0 and var offset && ends![store.Changelog!.Partition].Value.Offset == 0)
-                    RunningLogMessages.TableStartsEmpty(instance.Logger, store.Definition.Name, active.Task.Id, topic, offset);
-            }
         }
     }
 

@@ -30,14 +30,6 @@ internal static partial class RunningLogMessages
     public static partial void Backfilling(ILogger logger, string store, string task, string source);
 
     [LoggerMessage(
-        104,
-        LogLevel.Warning,
-        "Table {Store} of task {Task} starts empty, without the records of {Topic} before the committed offset {Offset}: its changelog is empty. "
-            + "If topology.optimization was turned off, turn it on again. To load those records otherwise, reset the offsets of the topic."
-    )]
-    public static partial void TableStartsEmpty(ILogger logger, string store, string task, string topic, long offset);
-
-    [LoggerMessage(
         105,
         LogLevel.Warning,
         "Table {Store} of task {Task} was not restored from the current topic {Topic}: either topology.optimization has changed or the "
