@@ -43,6 +43,36 @@ public sealed class BacklogTests
             Assert.Empty(streams.Dropped.DescribeRecent());
         });
 
+    [Fact]
+    public Task A_table_before_the_repartition_keeps_the_backlog_in_order() => Simulation.RunAsync(1, Cluster, async world =>
+        {
+            await FillAsync(world, 1);
+            Count(_builder.Table<string, string>("in", materialized: new() { Name = "rows" }).ToStream());
+            await using var streams = await world.StartAsync(_builder);
+            await world.WaitUntilAsync(() => _counts.Values.Sum() == Readings, TimeSpan.FromSeconds(70));
+            Assert.Equal(Readings, _counts.Values.Sum());
+            Assert.Empty(streams.Dropped.DescribeRecent());
+        });
+
+    [Fact]
+    public Task Several_instances_count_the_whole_backlog() => Simulation.RunAsync(1, Cluster, async world =>
+        {
+            Count(Input);
+            await using var first = await world.StartAsync(_builder);
+            await using var second = await world.StartAsync(_builder);
+            await Task.Delay(TimeSpan.FromSeconds(20), world.Time);
+            first.Pause();
+            second.Pause();
+            await FillAsync(world, 1);
+            // The first instance runs ahead, as it does if the other one is slow or has failed.
+            first.Resume();
+            await Task.Delay(TimeSpan.FromSeconds(10), world.Time);
+            second.Resume();
+            await world.WaitUntilAsync(() => _counts.Values.Sum() == Readings, TimeSpan.FromSeconds(70));
+            Assert.Equal(Readings, _counts.Values.Sum());
+            Assert.Empty(first.Dropped.DescribeRecent().Concat(second.Dropped.DescribeRecent()));
+        });
+
     [Theory]
     [InlineData(1, ProcessingGuarantee.AtLeastOnce)]
     [InlineData(2, ProcessingGuarantee.ExactlyOnceV2)]

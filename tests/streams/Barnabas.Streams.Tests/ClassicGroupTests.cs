@@ -53,6 +53,27 @@ public sealed class ClassicGroupTests
         Assert.Contains("grown-all-changelog has 2 partitions and needs 3", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    [InlineData(12)]
+    public void Ordered_tasks_stay_on_one_member_and_the_other_tasks_are_balanced(int ordered)
+    {
+        var tasks = Enumerable.Range(0, 12).Select(number => new TaskId(number < ordered ? 0 : 1, number)).ToList();
+        var members = new List<MemberTaskAssignment>();
+        for (var joined = 0; joined < 14; joined++)
+        {
+            members = members.ConvertAll(member => new MemberTaskAssignment(member.Process, member.Active, member.Standby));
+            members.Insert(0, new($"process {joined / 2}", new HashSet<TaskId>(), new HashSet<TaskId>()));
+            StickyTaskAssignor.Assign(tasks, members, _ => 1, part => part == 0);
+            Assert.Equal(tasks, members.SelectMany(member => member.Active).OrderBy(tasks.IndexOf));
+            Assert.Equal(ordered, members[^1].Active.Count(task => task.Part == 0));
+            var least = members.Min(member => member.Active.Count);
+            Assert.All(members.Where(member => member.Active.Any(task => task.Part == 1)), member => Assert.InRange(member.Active.Count, least, least + 1));
+            Assert.Distinct(members.SelectMany(member => member.Active.Concat(member.Standby).Select(task => (member.Process, task))));
+        }
+    }
+
     [Fact]
     public void Task_assignment_is_balanced_and_moves_tasks_only_to_the_new_member()
     {
@@ -62,7 +83,7 @@ public sealed class ClassicGroupTests
         {
             members = members.ConvertAll(member => new MemberTaskAssignment(member.Process, member.Active, member.Standby));
             members.Add(new($"process {joined / 2}", new HashSet<TaskId>(), new HashSet<TaskId>()));
-            StickyTaskAssignor.Assign(tasks, members, part => part);
+            StickyTaskAssignor.Assign(tasks, members, part => part, _ => false);
             Assert.Equal(tasks, members.SelectMany(member => member.Active).OrderBy(tasks.IndexOf));
             Assert.InRange(members.Max(member => member.Active.Count) - members.Min(member => member.Active.Count), 0, 1);
             Assert.All(members[..^1], member => Assert.True(member.Active.IsSubsetOf(member.WasActive)));

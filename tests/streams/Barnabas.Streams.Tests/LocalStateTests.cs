@@ -269,7 +269,7 @@ public sealed class LocalStateTests
                     }
             )
             .ToList();
-        StickyTaskAssignor.Assign([new(0, 0), new(0, 1), new(0, 2)], members, _ => 0);
+        StickyTaskAssignor.Assign([new(0, 0), new(0, 1), new(0, 2)], members, _ => 0, _ => false);
         Assert.Equal(expected, string.Join('|', members.Select(member => member.Active.Single().Partition)));
     }
 

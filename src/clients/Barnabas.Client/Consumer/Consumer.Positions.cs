@@ -117,6 +117,18 @@ public sealed partial class Consumer<TKey, TValue>
             return _context.Subscription.Find(partition) is { Phase: PositionPhase.Known } state ? new(state.Position, state.PositionEpoch) : null;
     }
 
+    /// <summary>Resumes a partition. If it was fetched to its last known end, its lag is unknown until the next fetch, because it may have grown.</summary>
+    internal void ResumeAndRefreshLag(TopicPartition partition)
+    {
+        lock (_context.Subscription.Gate)
+        {
+            var state = _context.Subscription.Get(partition);
+            if (state.FetchOffset >= (_options.IsolationLevel == IsolationLevel.ReadCommitted ? state.LastStableOffset : state.HighWatermark))
+                (state.HighWatermark, state.LastStableOffset) = (-1, -1);
+        }
+        Resume(partition);
+    }
+
     /// <summary>The position and the watermarks of a partition; null if it is not assigned. Thread-safe.</summary>
     internal PartitionOffsets? OffsetsOf(TopicPartition partition)
     {

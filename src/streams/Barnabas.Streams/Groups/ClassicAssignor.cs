@@ -68,8 +68,7 @@ internal sealed class ClassicAssignor(
                 .DistinctBy(one => one.Item1)
                 .ToDictionary(),
         });
-        StickyTaskAssignor.Assign([.. partitions.Select(task => task.Key)], shares, StandbysOf);
-        StickyTaskAssignor.GatherOnOneThread(shares, task => order.IsOrdered(task.Part));
+        StickyTaskAssignor.Assign([.. partitions.Select(task => task.Key)], shares, StandbysOf, order.IsOrdered);
         var hosts = requests
             .Zip(shares)
             .Where(member => member.First.UserEndpoint is not null)

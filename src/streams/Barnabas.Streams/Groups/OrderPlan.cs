@@ -8,6 +8,7 @@ internal sealed class OrderPlan
 {
     private readonly HashSet<int> _ordered = [];
     private readonly HashSet<string> _awaitedTopics = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _uncachedStores = new(StringComparer.Ordinal);
     private readonly ILookup<int, int> _writers;
 
     public OrderPlan(Topology topology, IReadOnlyList<Subtopology> parts, StreamsOptions options)
@@ -27,6 +28,15 @@ internal sealed class OrderPlan
         _ordered.UnionWith(parts.Select(part => part.Id).Where(FeedsExpiringStore).Concat(awaited.Select(link => link.Reader)));
         _awaitedTopics.UnionWith(awaited.Select(link => link.Topic));
         _writers = awaited.ToLookup(link => link.Reader, link => link.Writer);
+        var orderedTopics = links.Where(link => HasExpiringStore(link.Reader) || FeedsExpiringStore(link.Reader)).Select(link => link.Topic).ToList();
+        var upstream = parts
+            .SelectMany(part => part.Nodes)
+            .Where(node => node.SinkTopic is { } topic && orderedTopics.Contains(topology.NameOf(topic, options.ApplicationId)))
+            .Select(node => node.Name)
+            .ToList();
+        for (var index = 0; index < upstream.Count; index++)
+            upstream.AddRange([.. topology.Nodes[upstream[index]].Parents.Except(upstream)]);
+        _uncachedStores.UnionWith(upstream.SelectMany(node => topology.Nodes[node].Stores));
 
         bool Reaches(int start, int end, HashSet<int> seen) =>
             start == end || seen.Add(start) && all.Exists(link => link.Writer == start && Reaches(link.Reader, end, seen));
@@ -39,6 +49,9 @@ internal sealed class OrderPlan
     }
 
     public bool IsEmpty => _ordered.Count == 0;
+
+    /// <summary>The stores upstream of an ordered topic. Their caches would release the records task by task, instead of in time order.</summary>
+    public IReadOnlySet<string> UncachedStores => _uncachedStores;
 
     /// <summary>Whether a thread merges the input of its tasks of this sub-topology by timestamp.</summary>
     public bool IsOrdered(int part) => _ordered.Contains(part);

@@ -17,12 +17,19 @@ internal static class StickyTaskAssignor
     /// <param name="tasks">All tasks.</param>
     /// <param name="members">All members. Their assignments are filled in.</param>
     /// <param name="standbysOf">Returns the number of standby replicas for the tasks of a sub-topology.</param>
-    public static void Assign(IReadOnlyCollection<TaskId> tasks, IReadOnlyList<MemberTaskAssignment> members, Func<int, int> standbysOf)
+    /// <param name="isOrdered">Returns whether a sub-topology is ordered. One member gets all such tasks, because only a thread can order its output.</param>
+    public static void Assign(
+        IReadOnlyCollection<TaskId> tasks,
+        IReadOnlyList<MemberTaskAssignment> members,
+        Func<int, int> standbysOf,
+        Func<int, bool> isOrdered
+    )
     {
         // By partition, so that a member that has too many keeps some tasks of each sub-topology.
         var sorted = tasks.OrderBy(task => task.Partition).ThenBy(task => task.Part).ToList();
         // Tasks that few processes have state for choose first, so a member with too many gives up those that another one has on disk.
         var open = sorted
+            .Where(task => !isOrdered(task.Part))
             .OrderBy(task =>
                 members.Where(member => member.WasActive.Contains(task) || member.OnDisk.ContainsKey(task)).DistinctBy(member => member.Process).Count()
                     is > 1
@@ -31,7 +38,11 @@ internal static class StickyTaskAssignor
                     : 1
             )
             .ToList();
-        var (each, spare) = Math.DivRem(tasks.Count, members.Count);
+        var ordered = sorted.FindAll(task => isOrdered(task.Part));
+        ChooseOwner(ordered, members).Active.UnionWith(ordered);
+        // If the ordered tasks exceed their member's share, the other members divide the rest.
+        var (each, spare) =
+            (long)ordered.Count * members.Count > tasks.Count ? Math.DivRem(open.Count, members.Count - 1) : Math.DivRem(tasks.Count, members.Count);
         open.RemoveAll(task => TryGive(task, members.Where(member => member.WasActive.Contains(task))));
         open.RemoveAll(task => TryGive(task, ThreadsOfLastOwner(task)));
         open.RemoveAll(task => TryGive(task, members.Where(member => member.WasStandby.Contains(task))));
@@ -61,21 +72,10 @@ internal static class StickyTaskAssignor
         }
     }
 
-    /// <summary>Moves each process's ordered tasks to one of its threads, in exchange for other tasks. Only a thread can order its output.</summary>
-    public static void GatherOnOneThread(IReadOnlyList<MemberTaskAssignment> members, Func<TaskId, bool> isOrdered)
-    {
-        foreach (var threads in members.GroupBy(member => member.Process))
-        {
-            var owner = threads.MaxBy(member => (member.WasActive.Count(isOrdered), member.WasStandby.Count(isOrdered)))!;
-            foreach (var other in threads.Where(member => !ReferenceEquals(member, owner)))
-            {
-                var ordered = other.Active.Where(isOrdered).ToList();
-                var exchanged = owner.Active.Where(task => !isOrdered(task)).Take(ordered.Count).ToList();
-                owner.Active.SymmetricExceptWith([.. ordered, .. exchanged]);
-                other.Active.SymmetricExceptWith([.. ordered, .. exchanged]);
-            }
-        }
-    }
+    private static MemberTaskAssignment ChooseOwner(List<TaskId> tasks, IReadOnlyList<MemberTaskAssignment> members) =>
+        members.MaxBy(member =>
+            (tasks.Count(member.WasActive.Contains), tasks.Count(member.WasStandby.Contains), tasks.Sum(task => member.OnDisk.GetValueOrDefault(task, -1)))
+        )!;
 
     private static void AddStandbys(TaskId task, IReadOnlyList<MemberTaskAssignment> members, int count)
     {

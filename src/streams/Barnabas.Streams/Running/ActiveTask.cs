@@ -91,7 +91,7 @@ internal sealed class ActiveTask
             if (isPaused)
                 _consumer.Pause(progress.Partition);
             else
-                _consumer.Resume(progress.Partition);
+                _consumer.ResumeAndRefreshLag(progress.Partition);
         }
     }
 

@@ -27,6 +27,7 @@ internal sealed class StreamTask : IDisposable
     private readonly SendRecord _send;
     private readonly Func<long> _now;
     private readonly FailedRecordHandler? _failures;
+    private readonly Predicate<string> _mayCache;
     private readonly bool _isExactlyOnce;
     private (string? Topic, ISource? Source) _lastRead;
     private (BorrowedBytes Key, BorrowedBytes Value, IReadOnlyList<RecordHeader>? Headers) _currentRecord;
@@ -46,6 +47,7 @@ internal sealed class StreamTask : IDisposable
     /// <param name="now">Returns the current time, in Unix epoch milliseconds.</param>
     /// <param name="globals">The task that owns the global stores, or null if there are none.</param>
     /// <param name="failures">The handler for failed records, or null to stop at the first failure.</param>
+    /// <param name="uncachedStores">The stores that must not cache their changes, or null for none.</param>
     /// <exception cref="TopologyException">The topology has incompatible nodes.</exception>
     public StreamTask(
         Topology topology,
@@ -55,11 +57,13 @@ internal sealed class StreamTask : IDisposable
         SendRecord send,
         Func<long> now,
         StreamTask? globals = null,
-        FailedRecordHandler? failures = null
+        FailedRecordHandler? failures = null,
+        IReadOnlySet<string>? uncachedStores = null
     )
     {
         (Id, Partition, ApplicationId) = (subtopology.IsGlobal ? "global" : $"{subtopology.Id}_{partition}", partition, options.ApplicationId);
-        (_send, _now, Globals, _failures, IsCaching, _isExactlyOnce) = (send, now, globals, failures, options.CacheMaxBytes > 0, options.IsExactlyOnce);
+        (_send, _now, Globals, _failures, _isExactlyOnce) = (send, now, globals, failures, options.IsExactlyOnce);
+        _mayCache = store => options.CacheMaxBytes > 0 && uncachedStores?.Contains(store) is not true;
         (_processorOwners, _keepsSources) = (topology.ProcessorOwners, failures?.AreHandled is true);
         (Punctuations, Joins) = (new(), new(this));
         EmitInterval = (long)options.EmitInterval.TotalMilliseconds;
@@ -196,9 +200,6 @@ internal sealed class StreamTask : IDisposable
     /// <summary>Raised once, when the task's processors are closed.</summary>
     public event Action? Closing;
 
-    /// <summary>Whether tables cache updates until a commit.</summary>
-    public bool IsCaching { get; }
-
     /// <inheritdoc cref="StreamsOptions.CorrectsJavaFaults"/>
     public bool CorrectsJavaFaults { get; }
 
@@ -217,6 +218,9 @@ internal sealed class StreamTask : IDisposable
     }
 
     public Node NodeOf(string name) => _nodes.First(node => node.Name == name);
+
+    /// <summary>Whether a store may cache updates until a commit.</summary>
+    public bool MayCache(string store) => _mayCache(store);
 
     public bool Has(string store) => _stores.ContainsKey(store);
 

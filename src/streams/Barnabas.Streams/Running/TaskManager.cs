@@ -239,7 +239,17 @@ internal sealed class TaskManager(
     }
 
     private StreamTask NewTask(TaskId id) =>
-        new(instance.Topology, instance.Layout.Parts[id.Part], id.Partition, instance.Options, collector.Add, instance.Now, instance.Globals?.Task, failures)
+        new(
+            instance.Topology,
+            instance.Layout.Parts[id.Part],
+            id.Partition,
+            instance.Options,
+            collector.Add,
+            instance.Now,
+            instance.Globals?.Task,
+            failures,
+            instance.Order.UncachedStores
+        )
         {
             GuardsStores = true,
         };

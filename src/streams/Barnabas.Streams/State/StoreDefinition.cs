@@ -108,7 +108,7 @@ internal sealed class StoreDefinition<TKey, TValue>(string name, Serde<TKey> key
     {
         if (HistoryRetention is { } history)
             return new VersionedKeyValueStore<TKey, TValue>(new(bytes.Entries, (long)history.TotalMilliseconds), keys, values, log, changelog, task);
-        var isCaching = IsCached && task.IsCaching;
+        var isCaching = IsCached && task.MayCache(Name);
         bytes.HidesExpired = !isCaching;
         var store = new KeyValueStore<TKey, TValue>(bytes, keys, values, changelog, task) { IsCaching = isCaching, TimeOf = TimeOf };
         store.View = View?.Invoke(store);
