@@ -22,6 +22,9 @@ internal static partial class JdbcLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Reading failed after {Rows} rows of {Table}: {Reason}. Resuming after those rows.")]
     public static partial void ReadingBroke(ILogger logger, int rows, string table, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Rows of {Table} appeared behind the offset. Reading again from {Position}, which repeats rows.")]
+    public static partial void RowsAppeared(ILogger logger, string table, object position);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "Abandoned the rest of the query result for {Table}: {Reason}")]
     public static partial void ReadingEnded(ILogger logger, string table, string reason);
 

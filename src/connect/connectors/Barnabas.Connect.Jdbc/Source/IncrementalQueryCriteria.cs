@@ -56,6 +56,7 @@ internal sealed partial class IncrementalQueryCriteria
     private readonly SourceMode _mode;
     private readonly IDatabaseDialect _dialect;
     private readonly string _name;
+    private readonly string _query;
     private readonly string? _incrementing;
     private readonly IReadOnlyList<string> _times = [];
     private readonly long _ticksPerUnit = 1;
@@ -73,7 +74,7 @@ internal sealed partial class IncrementalQueryCriteria
     {
         _mode = config.QueryMode;
         _dialect = dialect;
-        _name = name;
+        (_name, _query) = (name, config.Query);
         if (_mode is SourceMode.Incrementing or SourceMode.TimestampIncrementing)
         {
             var incrementing = config.IncrementingColumnOf(table) is { Length: > 0 } named
@@ -153,6 +154,13 @@ internal sealed partial class IncrementalQueryCriteria
     /// <summary>The quoted columns that tell rows with the same time apart: the key, or else the first integer column.</summary>
     public IReadOnlyList<string> IdentityColumns { get; } = [];
 
+    /// <summary>A hash of all that determines the rows' offsets.</summary>
+    public long Format => OffsetHash.Add(0, string.Join('\0', [_query, TimeType, .. OffsetColumns]));
+
+    private IEnumerable<string> OffsetColumns => _times.Append(_incrementing).Concat(_keys ?? []).OfType<string>().Distinct();
+
+    private string Time => Coalesce(_times.Select(Reference));
+
     private string KeyColumns => string.Join(", ", (_keys ?? []).Select(_dialect.Quote));
 
     /// <summary>Checks that the incrementing and timestamp columns are NOT NULL (<c>validate.non.null</c>).</summary>
@@ -169,22 +177,33 @@ internal sealed partial class IncrementalQueryCriteria
             );
     }
 
-    /// <summary>Describes how the timestamp column's type or format delays or misses rows; null if it does not.</summary>
-    public string? DescribeTimeColumn(TablePosition last)
+    /// <summary>Describes how the timestamp column's type delays rows; null if it does not.</summary>
+    public string? DescribeTimeColumn() =>
+        TimeType.Equals("date", StringComparison.OrdinalIgnoreCase) ? $"reads the rows of a day only after its end, because {_times[0]} is a DATE" : null;
+
+    /// <summary>Checks the format of a timestamp column that holds text.</summary>
+    /// <exception cref="ConnectException">Later rows could sort before the position.</exception>
+    public void RequireSortable(TablePosition last)
     {
-        if (TimeType.Equals("date", StringComparison.OrdinalIgnoreCase))
-            return $"reads the rows of a day only after its end, because {_times[0]} is a DATE";
-        return HasTime && last.Time is { } time && !SortableTime().IsMatch(time)
-            ? $"can miss rows, because {_times[0]} has the value {time}, which does not sort by time. Store it as yyyy-MM-dd HH:mm:ss"
-            : null;
+        if (HasTime && Dialect is SqliteSource or PostgreSqlSource && last.Time is { } time && !SortableTime().IsMatch(time))
+        {
+            throw new ConnectException(
+                $"Polling {_name} would miss rows, because {_times[0]} has the value {time}, which does not sort by time. Store it as "
+                    + "yyyy-MM-dd HH:mm:ss, or convert it in a view or query. Then reset the connector's offsets."
+            );
+        }
     }
 
     /// <summary>Builds the WHERE and ORDER BY clauses that select the rows after a position.</summary>
-    public string Condition(DbCommand command, TablePosition last, ReadBound bound)
-    {
-        string[] order = [HasTime ? Coalesce(_times.Select(Reference)) : "", _incrementing is null ? "" : Reference(_incrementing), KeyColumns];
-        return $"{Where(command, last, bound)} ORDER BY {string.Join(", ", order.Where(part => part.Length > 0))} ASC";
-    }
+    public string Condition(DbCommand command, TablePosition last, ReadBound bound) => $"{Where(command, last, bound)} {OrderBy(Reference)}";
+
+    /// <summary>Builds the WHERE and ORDER BY clauses that select the rows after one position and up to another.</summary>
+    public string Condition(DbCommand command, TablePosition after, TablePosition last) => $"{Between(command, after, last)} {OrderBy(Reference)}";
+
+    /// <summary>Builds the statement that selects only the offset columns of those rows.</summary>
+    public string SelectOffsets(DbCommand command, Subquery query, TablePosition after, TablePosition last) =>
+        $"{query.Assignments}SELECT {string.Join(", ", OffsetColumns.Select(_dialect.Quote))} {query.From(Between(command, after, last))} "
+        + OrderBy(_dialect.Quote);
 
     /// <summary>Builds the WHERE clause that selects the rows after a position.</summary>
     /// <param name="command">Receives the parameters.</param>
@@ -192,30 +211,12 @@ internal sealed partial class IncrementalQueryCriteria
     /// <param name="bound">The upper bound.</param>
     public string Where(DbCommand command, TablePosition last, ReadBound bound)
     {
-        var number = _incrementing is null ? "" : Reference(_incrementing);
         if (!HasTime)
-            return $"WHERE {number} {(last.Incrementing is { } known ? "> " + _dialect.AddParameter(command, known) : "IS NOT NULL")}{Below(number, "bigint")}";
-        var (time, keys) = (Coalesce(_times.Select(Reference)), KeyColumns);
+            return $"WHERE {After(command, last)}{Below(Reference(_incrementing!), "bigint")}";
 
         // A column rounds its values, so rows with the current value can still be written.
-        var condition = $"WHERE {time} < {AddOperand(command, Dialect.EndOf(Truncate(bound.End), TimeType), TimeType)}{Below(time, TimeType)}";
-        if (last.Time is not null)
-        {
-            var begin = AddOperand(command, last.Time, TimeType);
-            condition += (last, keys) switch
-            {
-                ({ Incrementing: { } behind }, _) when _incrementing is not null =>
-                    $" AND {time} >= {begin} AND ({time} > {begin} OR {number} > {_dialect.AddParameter(command, behind)})",
-                ({ Key: { } behind }, { Length: > 0 }) when ValuesOf(behind) is var values && values.Count == _keyTypes.Count =>
-                    $" AND {time} >= {begin} AND ({time} > {begin} OR ({keys}) > ({AddKey(command, values)}))",
-
-                // Rows with the offset's timestamp may be unread: the primary key has changed, or the offset has no number yet.
-                _ when last.Key is not null || _incrementing is not null => $" AND {time} >= {begin}",
-                _ => $" AND {time} > {begin}",
-            };
-        }
-
-        return condition;
+        var condition = $"WHERE {Time} < {AddOperand(command, Dialect.EndOf(Truncate(bound.End), TimeType), TimeType)}{Below(Time, TimeType)}";
+        return last.Time is null ? condition : $"{condition} AND {After(command, last)}";
 
         string Below(string column, string type) =>
             bound.Value is null ? "" : $" AND {column} {(bound.IsInclusive ? "<=" : "<")} {AddOperand(command, bound.Value, type)}";
@@ -246,12 +247,62 @@ internal sealed partial class IncrementalQueryCriteria
     /// <summary>The values of the key's columns, as JSON.</summary>
     public string KeyOf(Struct row) => JsonSerializer.Serialize([.. _keys!.Select(name => ValueText.Of(row.Get(name)!))], KeyJson.Default.ListString);
 
+    /// <summary>Adds the values of the key's columns to a hash, if the offset has a key.</summary>
+    public long AddKeyHash(long hash, Struct? row)
+    {
+        for (var i = 0; row is not null && i < _keys!.Count; i++)
+        {
+            hash = row.Get(_keys[i]) switch
+            {
+                long number => OffsetHash.Add(hash, number),
+                int number => OffsetHash.Add(hash, number),
+                var other => OffsetHash.Add(hash, other is null ? null : ValueText.Of(other)),
+            };
+        }
+
+        return hash;
+    }
+
     private static List<string> ValuesOf(string key) => JsonSerializer.Deserialize(key, KeyJson.Default.ListString)!;
 
     [GeneratedRegex(@"^(?:\d{4}-\d\d-\d\d|-?[\d.]+$|-infinity$)")]
     private static partial Regex SortableTime();
 
     private static string Coalesce(IEnumerable<string> columns) => columns.ToList() is [var only] ? only : $"COALESCE({string.Join(',', columns)})";
+
+    private string OrderBy(Func<string, string> reference)
+    {
+        string[] order = [HasTime ? Coalesce(_times.Select(reference)) : "", _incrementing is null ? "" : reference(_incrementing), KeyColumns];
+        return $"ORDER BY {string.Join(", ", order.Where(part => part.Length > 0))} ASC";
+    }
+
+    // The comparison of the leading column lets the database use its index.
+    private string Between(DbCommand command, TablePosition after, TablePosition last) =>
+        HasTime
+            ? $"WHERE {After(command, after)} AND {Time} <= {AddOperand(command, last.Time!, TimeType)} AND NOT ({After(command, last)})"
+            : $"WHERE {After(command, after)} AND {Reference(_incrementing!)} <= {_dialect.AddParameter(command, last.Incrementing!.Value)}";
+
+    private string After(DbCommand command, TablePosition last)
+    {
+        var number = _incrementing is null ? "" : Reference(_incrementing);
+        if (!HasTime)
+            return $"{number} {(last.Incrementing is { } known ? "> " + _dialect.AddParameter(command, known) : "IS NOT NULL")}";
+        var (time, keys) = (Time, KeyColumns);
+        if (last.Time is null)
+            return $"{time} IS NOT NULL";
+        var begin = AddOperand(command, last.Time, TimeType);
+        return (last, keys) switch
+        {
+            ({ Incrementing: { } behind }, _) when _incrementing is not null =>
+                $"{time} >= {begin} AND ({time} > {begin} OR {number} > {_dialect.AddParameter(command, behind)})",
+            ({ Key: { } behind }, { Length: > 0 }) when ValuesOf(behind) is var values && values.Count == _keyTypes.Count =>
+                $"{time} >= {begin} AND ({time} > {begin} OR ({keys}) > ({AddKey(command, values)}))",
+
+            // Rows with the offset's timestamp may be unread: the primary key has changed, or the offset has no number yet.
+            _ when last.Key is not null || _incrementing is not null => $"{time} >= {begin}",
+            _ => $"{time} > {begin}",
+        };
+    }
 
     private DateTime Truncate(DateTime time) => time.AddTicks(-(time.Ticks % _ticksPerUnit));
 

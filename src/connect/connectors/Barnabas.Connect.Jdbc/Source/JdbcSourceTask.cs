@@ -292,7 +292,7 @@ public sealed class JdbcSourceTask : SourceTask
         var offsets = await _context!.Offsets.ReadAsync([.. tables.Select(TableQuery.PartitionOf)], cancellationToken);
         var warnings = new SourceWarnings(_context);
         for (var i = 0; i < tables.Count; i++)
-            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context, warnings));
+            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context, warnings, tables.Count));
     }
 
     private async Task DropConnectionAsync(TableQuery query)

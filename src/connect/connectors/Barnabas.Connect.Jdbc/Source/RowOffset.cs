@@ -15,7 +15,20 @@ internal sealed class RowOffset(IncrementalQueryCriteria rows, TablePosition sta
 {
     private Dictionary<string, object?>? _map;
 
-    public TablePosition Position => start with { Incrementing = Incrementing, Time = Time, Key = row is null ? null : rows.KeyOf(row) };
+    public TablePosition Position
+    {
+        get
+        {
+            var position = start with { Incrementing = Incrementing, Time = Time, Key = row is null ? null : rows.KeyOf(row) };
+            return position with { Recent = Recent?.TextFor(position) };
+        }
+    }
+
+    /// <summary>The recent rows up to this one. It is set before the offset is given to a record.</summary>
+    public RecentWitness? Recent { get; set; }
+
+    /// <summary>A hash that only the rows with this offset have.</summary>
+    public long Hash => rows.AddKeyHash(OffsetHash.Add(OffsetHash.Add(0, Incrementing), Time), row);
 
     public int Count => Map.Count;
 

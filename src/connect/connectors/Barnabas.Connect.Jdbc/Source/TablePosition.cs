@@ -20,6 +20,7 @@ internal sealed record TablePosition(long? Incrementing, string? Time, string? K
     private const string KeyField = "timestamp_key";
     private const string EarlyField = "timestamp_early";
     private const string WitnessField = "incrementing_witness";
+    private const string RecentField = "recent_rows";
     private const int NanosecondsPerTick = 100;
 
     /// <summary>The position before the first row.</summary>
@@ -31,6 +32,12 @@ internal sealed record TablePosition(long? Incrementing, string? Time, string? K
     /// <summary>The table to which <see cref="Incrementing"/> refers; null if unknown.</summary>
     public TableWitness? Witness { get; init; }
 
+    /// <summary>The text of the <see cref="RecentWitness"/> of the rows up to this position, or null.</summary>
+    public string? Recent { get; init; }
+
+    /// <summary>Whether another position follows the same row.</summary>
+    public bool IsAt(TablePosition other) => (Incrementing, Time, Key) == (other.Incrementing, other.Time, other.Key);
+
     /// <summary>Converts the position to a Connect source offset.</summary>
     public Dictionary<string, object?> ToMap(ISourceDialect dialect)
     {
@@ -39,6 +46,8 @@ internal sealed record TablePosition(long? Incrementing, string? Time, string? K
             map[IncrementingField] = number;
         if (Incrementing is not null && Witness is not null)
             map[WitnessField] = Witness.ToString();
+        if (Recent is not null)
+            map[RecentField] = Recent;
         if (Time is null)
             return map;
         if (dialect.InstantOf(Time) is { } instant)
@@ -56,10 +65,11 @@ internal sealed record TablePosition(long? Incrementing, string? Time, string? K
     }
 
     /// <summary>Reads an offset; null is the start.</summary>
-    public static TablePosition Of(IReadOnlyDictionary<string, object?>? map, ISourceDialect dialect)
+    public static TablePosition Of(IReadOnlyDictionary<string, object?>? map, ISourceDialect dialect) =>
+        map is null ? Start : Parse(map, dialect) with { Recent = map.GetValueOrDefault(RecentField) as string };
+
+    private static TablePosition Parse(IReadOnlyDictionary<string, object?> map, ISourceDialect dialect)
     {
-        if (map is null)
-            return Start;
         var number = map.GetValueOrDefault(IncrementingField) as long?;
         var early = EarlyRows.Parse(map.GetValueOrDefault(EarlyField) as string);
         if (map.GetValueOrDefault(TimeField) is string time)

@@ -17,7 +17,8 @@ internal sealed class TableQuery(
     TableId? table,
     TablePosition start,
     SourceTaskContext context,
-    SourceWarnings warnings
+    SourceWarnings warnings,
+    int tableCount
 )
 {
     // Limits the memory of a group. A larger group is returned in parts, which are repeated if the result is closed before the last one.
@@ -39,6 +40,9 @@ internal sealed class TableQuery(
     private RowOffset? _last;
     private RowOffset? _groupOffset;
     private long _rowCount;
+    private long _groupRows;
+    private RecentRows? _recent;
+    private LateRows? _late;
     private IncrementalQueryCriteria? _new;
     private DbCommand? _command;
     private DbTransaction? _transaction;
@@ -101,13 +105,16 @@ internal sealed class TableQuery(
             return;
         _position = _last?.Position ?? _position;
         _last = null;
-        var bound = config.QueryMode == SourceMode.Bulk ? null : await FindBoundAsync(connection, cancellationToken);
-        if (bound is null && config.QueryMode != SourceMode.Bulk)
+        (_late, var bound) = config.QueryMode == SourceMode.Bulk ? default : await FindRowsAsync(connection, cancellationToken);
+        if (bound is null && _late is null && config.QueryMode != SourceMode.Bulk)
             return;
         _command = connection.CreateCommand();
-        var condition = bound is null ? "" : _new!.Condition(_command, _position, bound);
+        var (condition, suffix) =
+            _late is not null ? (_new!.Condition(_command, _late.After, _position), "")
+            : bound is not null ? (_new!.Condition(_command, _position, bound), _limit.Suffix)
+            : ("", _limit.Suffix);
         // Use separate lines, so that a trailing comment in the query cannot swallow the clauses.
-        _command.CommandText = string.Join('\n', new[] { Select(), condition, _limit.Suffix }.Where(part => part.Length > 0));
+        _command.CommandText = string.Join('\n', new[] { Select(), condition, suffix }.Where(part => part.Length > 0));
         _transaction = config.Isolation is { } level ? await connection.BeginTransactionAsync(level, cancellationToken) : null;
         _command.Transaction = _transaction;
         _reader = await dialect.Source.ExecuteAsync(_command, cancellationToken);
@@ -133,7 +140,7 @@ internal sealed class TableQuery(
             return;
         }
         _timeOrdinals = _new!.TimeOrdinalsOf(_reader);
-        (_startOffset, _groupOffset, _rowCount) = (_position.ToMap(dialect.Source), null, 0);
+        (_startOffset, _groupOffset, _groupRows, _rowCount) = (_position.ToMap(dialect.Source), null, 0, 0);
     }
 
     /// <summary>Adds groups until the records reach a count or a size. Returns false if no rows remain, and closes the result.</summary>
@@ -146,24 +153,32 @@ internal sealed class TableQuery(
         {
             if (!await _reader.ReadAsync(cancellationToken))
             {
-                if (!_limit.EndResult(_rowCount, hasCompleteGroup: _last is not null))
+                if (_late is not null)
+                {
+                    AddGroup(records, isComplete: true);
+                }
+                else if (!_limit.EndResult(_rowCount, hasCompleteGroup: _last is not null))
                 {
                     AddGroup(records, isComplete: true);
                     Horizon.Finish();
                 }
                 _isAltered |= _rows!.IsOutdated;
                 await CloseAsync();
-                return false;
+
+                // The new rows follow the late ones.
+                return _late is not null;
             }
 
             _defect = null;
             var row = _rows!.Read(_reader);
+            var offset = config.QueryMode == SourceMode.Bulk ? null : _new!.OffsetOf(_position, row, _new.TimeOf(_reader, _timeOrdinals));
+            if (_late?.Counts!.ContainsKey(offset!.Hash) == false)
+                continue;
             bytes -= SizeOf(row);
             if (_defect is { } defect)
                 _defects[row] = defect;
-            var offset = config.QueryMode == SourceMode.Bulk ? null : _new!.OffsetOf(_position, row, _new.TimeOf(_reader, _timeOrdinals));
             var startsGroup = offset?.IsSharedWith(_groupOffset) != true;
-            if (!startsGroup && _group.Count == maxBuffered && _limit.IsActive)
+            if (!startsGroup && _group.Count == maxBuffered && _limit.IsActive && _late is null)
             {
                 // If the limit cut this group off, the next query would repeat the parts that were already returned.
                 _limit.Lift();
@@ -174,7 +189,7 @@ internal sealed class TableQuery(
             if (startsGroup || _group.Count == maxBuffered)
                 AddGroup(records, isComplete: startsGroup);
             _group.Add(row);
-            (_groupOffset, _rowCount) = (offset, _rowCount + 1);
+            (_groupOffset, _groupRows, _rowCount) = (offset, startsGroup ? 1 : _groupRows + 1, _rowCount + 1);
         }
 
         return true;
@@ -234,8 +249,8 @@ internal sealed class TableQuery(
     {
         for (var i = 0; i < _group.Count; i++)
         {
-            if (isComplete && i == _group.Count - 1)
-                _last = _groupOffset;
+            if (isComplete && i == _group.Count - 1 && _groupOffset is not null)
+                Advance(_groupOffset);
             records.Add(
                 new SourceRecord
                 {
@@ -254,11 +269,51 @@ internal sealed class TableQuery(
         _group.Clear();
     }
 
+    private void Advance(RowOffset offset)
+    {
+        if (_late is null)
+        {
+            _recent?.Add(offset, _groupRows);
+            (_last, offset.Recent) = (offset, _recent?.Witness);
+            return;
+        }
+
+        // A late row leaves the position, and changes only its witness.
+        _recent!.AddLate(offset, _late);
+        _position = _position with { Recent = _recent.Witness.TextFor(_position) };
+        _startOffset = _position.ToMap(dialect.Source);
+    }
+
+    private async Task<(LateRows? Late, ReadBound? Bound)> FindRowsAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        _new!.RequireSortable(_position);
+        if (_subquery is null)
+            return (null, await FindBoundAsync(connection, cancellationToken));
+        if (_recent?.Format != _new.Format)
+            ResetRecent();
+        var scan = new OffsetScan(connection, _new, _subquery, config.MappingOf(_columns));
+        var late = await _recent!.CheckAsync(_position, after => scan.ReadAsync(after, _position, cancellationToken));
+        if (late is { Counts: null, After: var after })
+        {
+            JdbcLogMessages.RowsAppeared(context.Logger, Name, after.Time ?? (object?)after.Incrementing ?? "the first row");
+            (_position, late) = (after with { Early = _position.Early, Witness = _position.Witness, Recent = null }, null);
+            ResetRecent();
+        }
+
+        var (position, bound) = (_position, await FindBoundAsync(connection, cancellationToken));
+        if (position.IsAt(_position))
+            return (late, bound);
+        ResetRecent();
+        return (null, bound);
+
+        void ResetRecent() => _recent = new(_position, _new.Format, tableCount, context.Time);
+    }
+
     private async Task<ReadBound?> FindBoundAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         var nulls = _new!.IsNullable && _subquery is not null ? await _nulls.CountAsync(connection, _new, _subquery, cancellationToken) : 0;
         Warn("nulls", nulls == 0 ? null : $"does not read {nulls} row(s) in which {_new.LeadingColumn} is NULL. Give them a value, or poll by another column");
-        Warn("type", _new.DescribeTimeColumn(_position));
+        Warn("type", _new.DescribeTimeColumn());
         (_position, var bound) = await Horizon.FindAsync(connection, _new, _subquery, _position, cancellationToken);
 
         // After the horizon, so that the witness has the rows up to the bound.

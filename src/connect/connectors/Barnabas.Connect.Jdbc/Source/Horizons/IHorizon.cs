@@ -15,9 +15,6 @@ internal interface IHorizon
 internal sealed record Horizon(ReadBound? Bound, string? Blocker = null)
 {
     public static Horizon NoRows { get; } = new(Bound: null);
-
-    /// <summary>Whether the server is a standby that does not show all transactions of its primary.</summary>
-    public bool IsIncomplete { get; init; }
 }
 
 /// <summary>The upper bound of a query.</summary>

@@ -46,7 +46,7 @@ internal sealed class PostgreSqlHorizon : IHorizon
         if (!rows.Criteria.HasTime)
             await RequireOrderedIdsAsync(connection, rows.Criteria, cancellationToken);
         var open = await PostgreSqlTransactions.ReadAsync(connection, rows.Criteria.HasTime, cancellationToken);
-        return Advance(new ReadBound(rows.End, highest, IsInclusive: true), open, rows) with { IsIncomplete = open.IsStandby && rows.Criteria.HasTime };
+        return Advance(new ReadBound(rows.End, highest, IsInclusive: true), open, rows);
     }
 
     private static async Task RequireOrderedIdsAsync(DbConnection connection, IncrementalQueryCriteria criteria, CancellationToken cancellationToken)

@@ -56,8 +56,6 @@ internal sealed record PostgreSqlTransactions(IReadOnlyList<PostgreSqlTransactio
         order by 4 nulls first, 1
         """;
 
-    public bool IsStandby => Replayed is not null;
-
     /// <summary>A time before which none of the possible writers has started; null if none is known.</summary>
     public DateTime? OldestStart => Open.FirstOrDefault(transaction => transaction.MayWrite)?.Start;
 

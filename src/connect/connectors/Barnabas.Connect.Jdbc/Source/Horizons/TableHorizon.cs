@@ -62,8 +62,6 @@ internal sealed class TableHorizon(JdbcSourceConfig config, IDatabaseDialect dia
 
         var rows = new NewRows(criteria, query, position, column is null ? end : await _clock.ChooseEndAsync(now, column), delay);
         var horizon = await _horizon.FindAsync(connection, rows, cancellationToken);
-        if (horizon != Horizon.NoRows)
-            WarnOfLateRows(criteria, horizon.IsIncomplete ? "a standby does not show all transactions of its primary" : null);
         Wait.Update(horizon.Blocker);
 
         var bound = horizon.Bound;
@@ -125,10 +123,10 @@ internal sealed class TableHorizon(JdbcSourceConfig config, IDatabaseDialect dia
         return from;
     }
 
-    private void WarnOfLateRows(IncrementalQueryCriteria criteria, string? cause) =>
+    private void WarnOfLateRows(IncrementalQueryCriteria criteria, string cause) =>
         warn(
             "horizon",
-            cause is null || (criteria.HasTime && config.Values.IsGiven(DelayKey))
+            criteria.HasTime && config.Values.IsGiven(DelayKey)
                 ? null
                 : $"can miss a row that commits late, because {cause}. Poll by a timestamp, and set {DelayKey} to the duration of the longest transaction"
         );
