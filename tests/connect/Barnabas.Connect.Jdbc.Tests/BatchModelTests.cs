@@ -208,6 +208,22 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
             [Change(sink, "parent", n, Row(Versions[0], n, null)), Change(sink, "child", n, Row(Versions[0], n, null)), Change(sink, "parent", n - 1, null)];
     }
 
+    [Fact]
+    public async Task MySQL_deletes_with_a_time_key_share_requests_and_reject_a_key_that_does_not_fit()
+    {
+        var database = await mySql.CreateDatabaseAsync("create table t (id time primary key, v int); insert into t values ('838:59:59', 0)");
+        await using var sink = await TestSink.StartAsync(database, Upserts);
+        await sink.PutRecordsAsync([.. Changes(0)]);
+
+        Assert.InRange(await CountStatementsAsync(() => sink.PutRecordsAsync([.. Enumerable.Range(1, 100).SelectMany(Changes)])), 1, 15);
+        await sink.PutRecordsAsync([.. Changes(101), Change(sink, "t", "900:00:00", null), .. Changes(102)]);
+
+        Assert.Equal(["102:00:00", "838:59:59"], await database.QueryAsync("select id from t order by id"));
+        Assert.Contains("key does not fit", Assert.Single(sink.Rejected).Reason, StringComparison.Ordinal);
+
+        SinkRecord[] Changes(int n) => [Change(sink, "t", $"{n}:00:00", Row(Versions[0], n, null)), Change(sink, "t", $"{n - 1}:00:00", null)];
+    }
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private static string Definition(string database, string tables) =>

@@ -88,6 +88,7 @@ public sealed class MySqlSinkTests(MySqlServer server)
             ("n", Schema.Int32, 13),
             ("d", Schema.Float64, double.NaN),
             ("e", Schema.String, "b"),
+            ("e", Schema.String, "1"),
             ("at", Schema.String, "2024-02-30"),
             ("big", Schema.String, new string('x', 1 << 20)),
         ];

@@ -231,7 +231,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         List<WriteRun> alike = [];
         foreach (var run in runs)
         {
-            if (alike is [{ Write: var first }, ..] && (ChecksCasts(first) || ChecksCasts(run.Write) || ModeOf(first) != ModeOf(run.Write)))
+            if (alike is [{ Write: var first }, ..] && ModeOf(first) != ModeOf(run.Write))
             {
                 await WriteAlikeAsync(transaction, alike, cancellationToken);
                 alike.Clear();
@@ -248,13 +248,19 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     private async Task WriteAlikeAsync(DbTransaction transaction, List<WriteRun> runs, CancellationToken cancellationToken)
     {
-        var (mode, checksCasts) = (ModeOf(runs[0].Write), ChecksCasts(runs[0].Write));
+        var mode = ModeOf(runs[0].Write);
         var connection = transaction.Connection!;
         if (_session is not { } known || known.Transaction != transaction || known.Mode != mode)
             _session = (transaction, mode, await MySqlSession.RefreshForWriteAsync(connection, mode, cancellationToken));
         var session = _session.Value.State;
         var values = new MySqlValues(zone, session.Offset);
-        var statements = runs.SelectMany(run => new MySqlStatements(run.Write, values, session.MaxPacketBytes, _isMariaDb).For(run.Rows));
+
+        // MariaDB's strict mode does not apply to DELETE, so a key that CAST truncates or clamps would match another row. Notes could displace its warning.
+        var statements =
+            from run in runs
+            let checksCasts = ChecksCasts(run.Write)
+            from statement in new MySqlStatements(run.Write, values, session.MaxPacketBytes, _isMariaDb).For(run.Rows)
+            select checksCasts ? $"SET sql_notes = 0; {statement}; SHOW WARNINGS" : statement;
 
         // The next statement is built while the server runs the current one. The server's error takes precedence, because it concerns earlier rows.
         var running = Task.CompletedTask;
@@ -263,7 +269,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             foreach (var statement in runs.Count == 1 ? statements : MySqlStatements.Join(statements, session.MaxPacketBytes))
             {
                 await running;
-                running = checksCasts ? DeleteStrictlyAsync(connection, statement, cancellationToken) : RunAsync(connection, statement, cancellationToken);
+                running = RunAsync(connection, statement, cancellationToken);
             }
         }
         finally
@@ -272,30 +278,26 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         }
     }
 
-    private static async Task RunAsync(DbConnection connection, string statement, CancellationToken cancellationToken)
+    // The only rows are the warnings of deletes. The caller rolls the request back if it fails.
+    private static async Task RunAsync(DbConnection connection, string statements, CancellationToken cancellationToken)
     {
         try
         {
-            await MySqlSession.ExecuteAsync(connection, statement, cancellationToken);
+            await using var command = connection.CreateCommand();
+            command.CommandText = statements;
+            await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+            do
+            {
+                while (await reader.ReadAsync(cancellationToken))
+                {
+                    if ((MySqlErrorCode)reader.GetInt32(1) is MySqlErrorCode.WarningDataOutOfRange or MySqlErrorCode.TruncatedWrongValue)
+                        throw new DataException($"The tombstone's key does not fit its column: {MySqlText.Read(reader, 2)}");
+                }
+            } while (await reader.NextResultAsync(cancellationToken));
         }
         catch (MySqlException error) when (MySqlStatements.MatchedOtherKey(error))
         {
             throw new OtherKeyException();
-        }
-    }
-
-    // MariaDB's strict mode does not apply to DELETE, so a key that CAST truncates or clamps would match another row. The caller rolls the delete back.
-    private static async Task DeleteStrictlyAsync(DbConnection connection, string statement, CancellationToken cancellationToken)
-    {
-        await using var command = connection.CreateCommand();
-
-        // Notes about rounding could fill the list of warnings.
-        command.CommandText = $"SET sql_notes = 0; {statement}; SHOW WARNINGS";
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        while (await reader.ReadAsync(cancellationToken))
-        {
-            if ((MySqlErrorCode)reader.GetInt32(1) is MySqlErrorCode.WarningDataOutOfRange or MySqlErrorCode.TruncatedWrongValue)
-                throw new DataException($"The tombstone's key does not fit its column: {MySqlText.Read(reader, 2)}");
         }
     }
 

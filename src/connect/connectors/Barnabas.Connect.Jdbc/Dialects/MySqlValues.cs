@@ -108,11 +108,21 @@ internal sealed partial class MySqlValues(TimeZoneInfo zone, TimeSpan sessionOff
             : sql.Append("FROM_BASE64('").Append(Convert.ToBase64String(bytes)).Append("')");
     }
 
-    // The server silently removes trailing spaces that exceed the length of a VARCHAR, which could merge two keys.
-    private static StringBuilder AppendText(StringBuilder sql, string text, WriteColumn column) =>
-        column.Target.MaxLength is { } limit && text.Length > limit && text.EnumerateRunes().Count() > limit
-            ? throw new DataException(string.Create(Invariant, $"Data too long for column '{column.Target.Name}', which holds {limit} characters"))
-            : MySqlText.AppendLiteral(sql, text);
+    private static StringBuilder AppendText(StringBuilder sql, string text, WriteColumn column)
+    {
+        // The server silently removes trailing spaces that exceed the length of a VARCHAR, which could merge two keys.
+        if (column.Target.MaxLength is { } limit && text.Length > limit && text.EnumerateRunes().Count() > limit)
+            throw new DataException(string.Create(Invariant, $"Data too long for column '{column.Target.Name}', which holds {limit} characters"));
+
+        // It reads a number that is not a member as a position, and stores the member at that position.
+        if (
+            column.Target is { TypeName: "enum" or "set", DeclaredType: { } members }
+            && ulong.TryParse(text, NumberStyles.Integer, Invariant, out _)
+            && !members.Contains($"'{text.TrimEnd(' ')}'", StringComparison.Ordinal)
+        )
+            throw new DataException($"The number is not a member of the {column.Target.TypeName} column '{column.Target.Name}'");
+        return MySqlText.AppendLiteral(sql, text);
+    }
 
     private static StringBuilder AppendDateTime(StringBuilder sql, DateTime time) =>
         sql.Append('\'').Append(MySqlText.Format(time, stackalloc char[MySqlText.TimeBufferLength])).Append('\'');

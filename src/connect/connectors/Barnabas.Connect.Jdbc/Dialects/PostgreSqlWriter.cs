@@ -23,13 +23,13 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
     {
         if (write.Mode == WriteMode.Insert && write.Table.TakesBulk && _flagged.Count == 0 && Encoders() is { } encoders)
             await CopyAsync(rows, encoders, cancellationToken);
-        else if (Statement() is { } statement)
+        else if (Statement(rows.Count) is { } statement)
             await ExecuteAsync(rows, statement, cancellationToken);
     }
 
     public void AddTo(NpgsqlBatch batch, IReadOnlyList<object?[]> rows)
     {
-        if (Statement() is not { } statement)
+        if (Statement(rows.Count) is not { } statement)
             return;
         var command = new NpgsqlBatchCommand(statement);
         Bind(command.Parameters, rows);
@@ -111,7 +111,7 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
         });
 
     // Returns null if there is nothing to write.
-    private string? Statement()
+    private string? Statement(int rowCount)
     {
         var table = write.Table.Name;
         var all = Enumerable.Range(0, write.Columns.Count).ToList();
@@ -120,6 +120,10 @@ internal sealed class PostgreSqlWriter(NpgsqlTransaction transaction, TableWrite
         var source = Source(all);
         switch (write.Mode)
         {
+            // Planning the join would take longer than the delete.
+            case WriteMode.Delete when rowCount == 1:
+                var conditions = keys.Select(i => $"t.{Name(write.Columns[i])} = (${i + 1}[1]){write.Columns[i].Target.Cast}");
+                return $"delete from {table} t where {string.Join(" and ", conditions)}";
             case WriteMode.Delete:
                 return $"delete from {table} t using {source} where {string.Join(" and ", keys.Select(i => $"t.{Name(write.Columns[i])} = {Value(i)}"))}";
             case WriteMode.Update:
