@@ -164,6 +164,25 @@ public sealed class CaptureTests(Servers servers)
         Assert.Contains("hide nothing: t.typo.", capture.Warnings, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("email", "record keys are not masked", "message.key.columns=public.t:n", "r {'email':'***','n':1,'born':1}")]
+    [InlineData("born", "its type is", "column.exclude.list=public.t.born", "r {'email':'secret','n':1}")]
+    public async Task A_mask_that_cannot_hide_its_column_fails_the_task_before_any_event(string column, string reason, string remedy, string expected)
+    {
+        var database = await servers.CreateAsync(
+            "postgres",
+            "create table t (email text primary key, n int not null, born date); insert into t values ('secret', 1, '1970-01-02');"
+        );
+        await using var capture = new TestCapture(database, $"column.mask.with.3.chars=public.t.{column}");
+        await capture.RestartAsync();
+
+        Assert.Contains($"public.t.{column} would be published, because {reason}", await capture.FailureAsync(), StringComparison.Ordinal);
+        Assert.Empty(capture.Events);
+
+        await capture.RestartAsync(remedy);
+        Assert.Equal([expected], await capture.TakeAsync(1));
+    }
+
     [Fact]
     public async Task A_unique_key_with_a_null_is_no_record_key()
     {

@@ -88,14 +88,15 @@ public sealed class MySqlTests(Servers servers)
 
     [Theory]
     [MemberData(nameof(Both))]
-    public async Task A_captured_database_that_the_server_does_not_log_is_reported(string server)
+    public async Task A_captured_database_that_the_server_does_not_log_is_rejected(string server)
     {
         var database = await servers.CreateAsync(server, "create database unlogged; create table unlogged.t (id int primary key);");
         await database.QueryAsync($"grant select on unlogged.* to {database.Name}");
 
-        await using var capture = await TestCapture.StartAsync(database, "database.include.list=unlogged");
+        await using var capture = new TestCapture(database, "database.include.list=unlogged");
+        await capture.RestartAsync();
 
-        Assert.Contains("does not log the changes of these captured databases: unlogged.", capture.Warnings, StringComparison.Ordinal);
+        Assert.Contains("does not log the changes of these captured databases: unlogged.", await capture.FailureAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

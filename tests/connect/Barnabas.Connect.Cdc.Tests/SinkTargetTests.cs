@@ -239,13 +239,16 @@ public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task A_source_whose_offsets_were_reset_reports_its_tables_until_they_are_rebuilt()
+    [Theory]
+    [InlineData("$0")]
+    [InlineData("$0.renamed")]
+    public async Task A_source_whose_offsets_were_reset_reports_its_tables_until_they_are_rebuilt(string topic)
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1), (2)");
         var copy = await servers.CreateAsync("postgres", "");
-        await CaptureAsync(database);
-        await SinkAsync(copy, [$"topics={database.Name}.public.t", "table.name.format=t", .. Replica]);
+        string[] route = topic == "$0" ? [] : ["transforms=r", "transforms.r.type=RegexRouter", "transforms.r.regex=.+", $"transforms.r.replacement={topic}"];
+        await CaptureAsync(database, route);
+        await SinkAsync(copy, [$"topics={topic.Replace("$0", $"{database.Name}.public.t")}", "table.name.format=t", .. Replica]);
         await AwaitRowsAsync(copy, "t", 2);
         await AwaitDifferenceAsync("^$", "source");
         await _node.Herder.SetTargetAsync("source", TargetState.Stopped, default);
@@ -263,7 +266,7 @@ public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
         await Wait.UntilAsync("the snapshot is written", () =>
             Task.FromResult(_node.Herder.StatusOf("source").Tasks.GetValueOrDefault(0)?.Records?.Delivered > 0)
         );
-        await CaptureAsync(database, "rebuild.tables=public.t@1");
+        await CaptureAsync(database, ["rebuild.tables=public.t@1", .. route]);
         await AwaitRowsAsync(copy, "t", 1);
         await AwaitDifferenceAsync("^$", "source");
     }

@@ -91,11 +91,12 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     }
 
     // The transforms route a table's rows like its truncate event.
-    private void ReportIfUnordered(StaleReport report)
-    {
-        var source = Log.SnapshotSource(report.Table, "false", EventSchemas.ToMicros(time.GetUtcNow()));
-        _orderChecks.Enqueue((report, Writer.RouteTruncate(new TableSchema(new(report.Table, [], []), config, status), source).Topic));
-    }
+    private void ReportIfUnordered(StaleReport report) =>
+        _orderChecks.Enqueue((report, Writer.RouteTruncate(SchemaOf(report.Table), SourceOf(report.Table)).Topic));
+
+    private TableSchema SchemaOf(TableName table) => new(new(table, [], []), config, status);
+
+    private Struct SourceOf(TableName table) => Log.SnapshotSource(table, "false", EventSchemas.ToMicros(time.GetUtcNow()));
 
     // Runs before the next flush, so the offset of a change that sinks need in order has its report.
     private async Task CheckOrderAsync(CancellationToken cancellationToken)
@@ -182,10 +183,11 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         if (output.Router is null)
             return;
         var tables = (await database.ListTablesAsync(cancellationToken)).FindAll(config.IsCaptured);
+        var byTopic = tables.ToLookup(table => Writer.FindOwnTopic(SchemaOf(table), SourceOf(table)));
         try
         {
-            var used = await output.Router.FindUsedAsync([.. tables.Select(table => config.Topics.Of(table))], cancellationToken);
-            foreach (var table in tables.Where(table => used.Contains(config.Topics.Of(table))))
+            var used = await output.Router.FindUsedAsync([.. byTopic.Select(topic => topic.Key).OfType<string>()], cancellationToken);
+            foreach (var table in used.Order(StringComparer.Ordinal).SelectMany(topic => byTopic[topic]))
                 _tables.Report(new(table, Staleness.Rows, "its topic has events from before the snapshot, which has none for deleted rows"));
         }
         catch (RetriableException error)

@@ -165,17 +165,13 @@ internal sealed class EventWriter
     }
 
     /// <summary>Finds out what the connector's transforms would do with a table's truncate event.</summary>
-    public TruncationRoute RouteTruncate(TableSchema table, Struct source)
-    {
-        var record = new SourceRecord
-        {
-            Topic = table.Topic,
-            ValueSchema = table.EnvelopeSchema,
-            Value = new Struct(table.EnvelopeSchema, [null, null, source, null, "t", 0L, 0L, 0L]),
-            Headers = _headers,
-        };
-        return Router?.Route(record, Topics.Claimed) ?? new(table.Topic);
-    }
+    public TruncationRoute RouteTruncate(TableSchema table, Struct source) => Route(table, source, Topics.Claimed);
+
+    /// <summary>Returns the topic of a table's rows after the transforms; null if it varies, or is meant to be shared with other connectors.</summary>
+    public string? FindOwnTopic(TableSchema table, Struct source) =>
+        Route(table, source, []) is not ({ IsOutbox: true } or { IsRecognizable: true, Obstacle: not null } or { Topic: "" }) and var route
+            ? route.Topic
+            : null;
 
     /// <summary>Returns a clause that explains why the records of a topic are not ordered, or null if they are.</summary>
     /// <exception cref="RetriableException">Kafka did not return the topic's partitions.</exception>
@@ -260,5 +256,17 @@ internal sealed class EventWriter
         public long Changes { get; set; }
 
         public long Events { get; set; }
+    }
+
+    private TruncationRoute Route(TableSchema table, Struct source, IEnumerable<string> topics)
+    {
+        var record = new SourceRecord
+        {
+            Topic = table.Topic,
+            ValueSchema = table.EnvelopeSchema,
+            Value = new Struct(table.EnvelopeSchema, [null, null, source, null, "t", 0L, 0L, 0L]),
+            Headers = _headers,
+        };
+        return Router?.Route(record, topics) ?? new(table.Topic);
     }
 }

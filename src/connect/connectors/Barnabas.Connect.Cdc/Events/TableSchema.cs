@@ -34,8 +34,8 @@ internal sealed class TableSchema
         _value = [.. Enumerable.Range(0, _columns.Length).Where(index => config.Columns.Accepts(names[index]) && !_columns[index].Type.IsOmitted)];
         _isNeeded = [.. _columns.Select((_, index) => IsSignalTable || _value.Contains(index) || _key.Contains(index) || definition.Key.Contains(index))];
         _rules = [.. _columns.Zip(names, FindRule)];
-        foreach (var index in _key.Where(index => _rules[index] is { IsMask: true }))
-            status.Warn($"The column {Name}.{_columns[index].Name} is not masked in record keys. Choose other key columns with message.key.columns.");
+        foreach (var index in _key.Union(_value).Where(index => IsCaptured && config.ColumnRules.Find(names[index]) is { IsMask: true }))
+            RequireMasked(index);
         Build();
     }
 
@@ -211,6 +211,16 @@ internal sealed class TableSchema
         Build();
     }
 
+    private void RequireMasked(int index)
+    {
+        var problem =
+            _key.Contains(index) ? "record keys are not masked. Choose other key columns with message.key.columns"
+            : _rules[index] is null ? $"its type is {_columns[index].TypeName}, and only text can be masked. Add it to column.exclude.list"
+            : null;
+        if (problem is not null)
+            throw new ConnectException($"The masked column {Name}.{_columns[index].Name} would be published, because {problem}, or remove it from the mask.");
+    }
+
     private ColumnRule? FindRule(TableColumn column, string[] names)
     {
         if (_config.ColumnRules.Find(names) is not { } rule)
@@ -218,8 +228,6 @@ internal sealed class TableSchema
         var isText = column.Type.Schema is { Type: SchemaType.String, Name: null or "io.debezium.data.Enum" or "io.debezium.data.EnumSet" };
         if (!rule.IsMask)
             return column.Type.Schema is { Type: SchemaType.String } or { Type: SchemaType.Bytes, Name: null } && !FitsLimit(column, rule) ? rule : null;
-        if (!isText)
-            _status.Warn($"The column {Name}.{column.Name} is not masked, because its type is {column.TypeName}. Add it to column.exclude.list to hide it.");
         return isText ? rule : null;
 
         static bool FitsLimit(TableColumn column, ColumnRule rule) => column.Length <= int.Parse(rule.Parameter.Value, CultureInfo.InvariantCulture);

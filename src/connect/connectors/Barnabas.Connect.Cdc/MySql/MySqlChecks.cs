@@ -55,7 +55,8 @@ internal static class MySqlChecks
         var isEmpty = captured.Count == 0;
         if (problems.Count == 0 && config.Snapshot.Streams)
         {
-            status.SetWarning("unlogged", await FindUnloggedChangesAsync(database, captured, cancellationToken));
+            if (await FindUnloggedChangesAsync(database, captured, cancellationToken) is { } unlogged)
+                problems.Add(unlogged);
             status.SetWarning("retention", await FindShortRetentionAsync(database, cancellationToken));
         }
         status.SetWarning(
@@ -100,14 +101,24 @@ internal static class MySqlChecks
         if (await database.FindUnloggedAsync(captured, cancellationToken) is { Count: > 0 } unlogged)
         {
             return $"The server does not log the changes of these captured databases: {string.Join(", ", unlogged)}. "
-                + "Change binlog-do-db or binlog-ignore-db in its option file, and restart it.";
+                + "Add them to database.exclude.list, or change binlog-do-db or binlog-ignore-db in its option file and restart it.";
         }
 
         // The setting is off by default in MariaDB.
         var setting = database.Variables.ContainsKey("log_replica_updates") ? "log_replica_updates" : "log_slave_updates";
-        var mayMissChanges =
-            database.Variables.GetValueOrDefault(setting) == "OFF"
-            && (!database.IsMariaDb || await database.Sql.QueryAsync("SHOW GLOBAL STATUS LIKE 'Slave_running'", cancellationToken) is [[_, "ON"]]);
-        return mayMissChanges ? $"The server does not log the changes that it replicates. Add {setting}=ON to its option file, and restart it." : null;
+        return database.Variables.GetValueOrDefault(setting) == "OFF" && await IsReplicaAsync(database, cancellationToken)
+            ? $"The server does not log the changes that it replicates. Connect to the primary, or add {setting}=ON to the option file and restart the server."
+            : null;
+    }
+
+    // MySQL 8 has no status variable. Its statement needs REPLICATION CLIENT, and got another name together with the setting.
+    private static async Task<bool> IsReplicaAsync(MySqlDatabase database, CancellationToken cancellationToken)
+    {
+        if (database.IsMariaDb)
+            return await database.Sql.QueryAsync("SHOW GLOBAL STATUS LIKE 'Slave_running'", cancellationToken) is [[_, "ON"]];
+        var statement = database.Variables.ContainsKey("log_replica_updates") ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS";
+
+        // The first column is the state of the thread that receives the primary's binlog, and is empty if that is stopped.
+        return (await database.Sql.QueryAsync(statement, cancellationToken)).Exists(channel => channel[0] is { Length: > 0 });
     }
 }

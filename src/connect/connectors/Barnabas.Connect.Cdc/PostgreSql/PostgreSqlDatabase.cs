@@ -11,6 +11,7 @@ namespace Barnabas.Connect.Cdc.PostgreSql;
 internal sealed class PostgreSqlDatabase : IDatabase
 {
     private const int MaxRecentTransactions = 4096;
+    private static readonly TimeSpan SnapshotLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VisibilityTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VisibilityPollInterval = TimeSpan.FromMilliseconds(5);
 
@@ -19,6 +20,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
     private readonly PostgreSqlAddress _address;
     private readonly PostgreSqlLog _log;
     private readonly Queue<uint> _recentTransactions = [];
+    private (TransactionSnapshot Snapshot, long TakenAt)? _latestSnapshot;
     private SqlSession? _sql;
     private TableLock _lock = null!;
 
@@ -205,9 +207,13 @@ internal sealed class PostgreSqlDatabase : IDatabase
     /// <summary>Waits until queries see the streamed transactions. Returns false if one still waits, as for a synchronous standby.</summary>
     public async Task<bool> AwaitVisibilityAsync(CancellationToken cancellationToken)
     {
+        // In a backlog, one snapshot sees many later calls' transactions. It expires long before their IDs can wrap around.
+        if (_latestSnapshot is var (latest, takenAt) && _status.Time.GetElapsedTime(takenAt) < SnapshotLifetime && _recentTransactions.All(latest.Sees))
+            _recentTransactions.Clear();
         for (var start = _status.Time.GetTimestamp(); _recentTransactions.Count > 0; await Task.Delay(VisibilityPollInterval, _status.Time, cancellationToken))
         {
             var snapshot = new TransactionSnapshot((await Sql.ValueAsync("select " + TransactionSnapshot.Function, cancellationToken))!);
+            _latestSnapshot = (snapshot, _status.Time.GetTimestamp());
             if (_recentTransactions.All(snapshot.Sees))
                 break;
             if (_status.Time.GetElapsedTime(start) > VisibilityTimeout)
