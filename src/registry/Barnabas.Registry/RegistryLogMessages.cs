@@ -60,13 +60,6 @@ internal static partial class RegistryLogMessages
     )]
     public static partial void MirrorNotInspected(ILogger logger, string alias, string topic, string reason);
 
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Registered version {Version} of {Subject}, which reaches two schemas under the reference name {Name}. Using the schema with ID {UsedId} "
-            + "for both, and ignoring ID {IgnoredId}. Update the references to one version."
-    )]
-    public static partial void ReferenceIgnored(ILogger logger, int version, string subject, string name, int usedId, int ignoredId);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Method} {Path} failed: {Reason}")]
     public static partial void RequestFailed(ILogger logger, string method, string path, string reason);
 }

@@ -1,6 +1,5 @@
 using Barnabas.Client;
 using Barnabas.Registry.Rest;
-using Barnabas.Registry.State;
 using Barnabas.Registry.Store;
 using Barnabas.Schemas;
 using Microsoft.Extensions.Logging;
@@ -34,8 +33,8 @@ internal sealed record RegistryOptions(
         var options = new RegistryOptions(
             StoreOptions.Read(settings, EscapedSize(maxSchemaBytes), environment.Memory),
             RestOptions.Read(settings, environment.Time, logger),
-            settings.Choice("schema.compatibility.level", SubjectConfig.Levels)
-                ?? settings.Choice("avro.compatibility.level", SubjectConfig.Levels)
+            settings.Choice("schema.compatibility.level", CompatibilityLevels.All)
+                ?? settings.Choice("avro.compatibility.level", CompatibilityLevels.All)
                 ?? "BACKWARD",
             settings.Flag("mode.mutability", true),
             settings.Flag("schema.providers.avro.validate.defaults", false) | settings.Flag("schema.validate.new.schemas", false),

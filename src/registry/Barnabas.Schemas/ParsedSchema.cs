@@ -21,7 +21,7 @@ internal abstract class ParsedSchema
 
     /// <summary>Lists the reasons why this schema cannot read data that was written with a schema of the same type.</summary>
     /// <param name="writer">The writer's schema.</param>
-    /// <param name="lenient">Whether <c>compatibilityPolicy</c> is LENIENT, which affects only JSON Schema.</param>
+    /// <param name="lenient">Whether <c>compatibilityPolicy</c> is LENIENT, which affects JSON Schema's properties and Avro's logical types.</param>
     /// <exception cref="InvalidSchemaException">The comparison exceeds a limit.</exception>
     public abstract IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool lenient);
 

@@ -70,7 +70,8 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
         var selected = RequireWritable(
             await (Id is { } id ? Codec.GetAsync(new(id), subject, cancellationToken) : Codec.GetVersionAsync(subject, null, cancellationToken))
         );
-        if (!IsStrict || selected.Schema.CheckCanRead(own.Value, lenient: false) is not { Count: > 0 } problems)
+        // A value is converted to the scale and the time unit of the selected Avro schema.
+        if (!IsStrict || selected.Schema.CheckCanRead(own.Value, lenient: Type == SchemaType.Avro) is not { Count: > 0 } problems)
             return selected;
         throw new InvalidDataException(
             $"Schema {selected.Id} of subject {subject} is not backward compatible with the record's schema: "

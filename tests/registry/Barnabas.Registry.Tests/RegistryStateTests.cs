@@ -37,15 +37,24 @@ public sealed class RegistryStateTests
     }
 
     [Theory]
-    [InlineData(1, null)]
-    [InlineData(2, 2)]
-    public void FindReferenceConflict_finds_two_schemas_under_one_name(int directVersion, int? ignoredId)
+    [InlineData("common", 1, false, true)]
+    [InlineData("common", 2, false, false)]
+    [InlineData("common", 2, true, true)]
+    [InlineData("other", 2, true, false)]
+    public void A_new_schema_may_reach_two_versions_of_a_name_only_if_the_newest_applies(string subject, int version, bool isFirst, bool isValid)
     {
         _state.Apply(SchemaRecord.Put(new("common", 1, 1, Text)));
-        _state.Apply(SchemaRecord.Put(new("common", 2, 2, Text.WithText("\"int\""))));
-        _state.Apply(SchemaRecord.Put(new("middle", 1, 3, Text with { References = [new("c", "common", 1)] })));
-        var root = new SchemaVersion("root", 1, 4, Text with { References = [new("m", "middle", 1), new("c", "common", directVersion)] });
-        Assert.Equal(ignoredId, _state.Schemas.FindReferenceConflict(root)?.Ignored.Id);
+        _state.Apply(SchemaRecord.Put(new(subject, 2, 2, Text.WithText("\"int\""))));
+        _state.Apply(SchemaRecord.Put(new("middle", 1, 3, Text.WithText("\"long\"") with { References = [new("c", "common", 1)] })));
+        var root = Text with
+        {
+            References = isFirst ? [new("c", subject, version), new("m", "middle", 1)] : [new("m", "middle", 1), new("c", subject, version)],
+        };
+
+        var error = Record.Exception(() => Registration.Decide(_state, new("root", root)));
+
+        Assert.Equal(isValid ? null : "The reference name 'c'", error?.Message.Split(" stands for")[0]);
+        Assert.NotNull(_state.Schemas.Parse(".", root, validate: false));
     }
 
     [Fact]

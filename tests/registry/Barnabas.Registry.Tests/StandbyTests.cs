@@ -18,7 +18,7 @@ public sealed class StandbyTests
     private const string Copy = "A._schemas";
 
     [Fact]
-    public async Task A_copy_that_no_mirror_writes_to_accepts_schemas_with_ids_that_the_source_does_not_use()
+    public async Task A_copy_without_a_running_mirror_needs_a_promotion_and_then_avoids_the_ids_of_its_source()
     {
         await using var broker = await TestBroker.StartAsync();
         await using var primary = await StartAsync(broker);
@@ -29,24 +29,25 @@ public sealed class StandbyTests
         Assert.Equal(1, await primary.RegisterAsync(":.eu:not-copied", "\"long\""));
         var copied = await EndOffsetAsync(broker, Copy);
 
+        Assert.Equal("50004", await standby.CallAsync("POST /subjects/t/versions", new { schema = "\"string\"" }));
+        Assert.Equal(copied, await EndOffsetAsync(broker, Copy));
+        await standby.JsonAsync("POST /promote");
         Assert.Equal(100_002, await standby.RegisterAsync("t", "\"string\""));
         Assert.Equal(100_003, await standby.RegisterAsync("u", "\"bytes\""));
         Assert.Equal(100_001, await standby.RegisterAsync(":.eu:t", "\"string\""));
 
         await CopyAsync(broker, Copy, "_schemas", copied);
+        await primary.JsonAsync("POST /promote");
         Assert.Equal(200_004, await primary.RegisterAsync("after-failback", "\"float\""));
         Assert.Equal("\"long\"", await primary.CallAsync("GET /schemas/ids/2/schema"));
     }
 
     [Fact]
-    public async Task A_standby_of_MirrorMaker_writes_nothing_until_it_is_promoted()
+    public async Task A_standby_writes_nothing_until_it_is_promoted()
     {
         await using var broker = await TestBroker.StartAsync();
         await using var primary = await StartAsync(broker);
         await using var standby = await StartAsync(broker, $"kafkastore.topic={Copy}");
-        await using var client = new AddressClient(new ClientOptions { BootstrapServers = [broker.BootstrapServers] }, ClientEnvironment.ForProgram());
-        await JoinAsync(client, broker, "A-mm2");
-        await ProduceAsync(broker, "mm2-status.A.internal", ($"status-topic-{Copy}:connector-MirrorSourceConnector", "{}"));
         Assert.Equal(1, await primary.RegisterAsync("s", "\"int\""));
         var position = await CopyAsync(broker, "_schemas", Copy, 0);
         var copied = await EndOffsetAsync(broker, Copy);
@@ -84,6 +85,12 @@ public sealed class StandbyTests
         Assert.Equal("50004", await api.CallAsync("DELETE /subjects/s"));
 
         await ReportAsync(copying: 0);
+        await using var client = new AddressClient(new ClientOptions { BootstrapServers = [broker.BootstrapServers] }, ClientEnvironment.ForProgram());
+        await JoinAsync(client, broker, "A-mm2");
+        await ProduceAsync(broker, "mm2-status.A.internal", ("status-topic-_schemas:connector-MirrorSourceConnector", "{}"));
+        Assert.Equal("50004", await api.CallAsync("DELETE /subjects/s"));
+
+        await ProduceAsync(broker, "mm2-status.A.internal", ("status-topic-_schemas:connector-MirrorSourceConnector", null));
         Assert.Equal(2, await api.RegisterAsync("t", "\"long\""));
 
         async Task ReportAsync(int copying)
@@ -112,7 +119,7 @@ public sealed class StandbyTests
         Assert.Equal(ErrorCode.None, (await connection.SendAsync(join, 3, default)).ErrorCode);
     }
 
-    private static async Task ProduceAsync(TestBroker broker, string topic, params (string Key, string Value)[] records)
+    private static async Task ProduceAsync(TestBroker broker, string topic, params (string Key, string? Value)[] records)
     {
         await using var producer = new Producer<string?, string?>(new ProducerOptions { BootstrapServers = [broker.BootstrapServers] });
         foreach (var (key, value) in records)

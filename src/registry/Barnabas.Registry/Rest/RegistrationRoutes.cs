@@ -5,12 +5,11 @@ using Barnabas.Registry.State;
 using Barnabas.Registry.Store;
 using Barnabas.Schemas;
 using Barnabas.Web.Rest;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Registry.Rest;
 
 /// <summary>The routes that take a schema: registration, lookup and the compatibility test.</summary>
-internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions options, ILogger logger)
+internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions options)
 {
     private readonly RegistryState _state = store.State;
     private readonly SchemaTable _table = store.State.Schemas;
@@ -27,7 +26,8 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
     private async Task RegisterAsync(RestContext request)
     {
         var schema = Read(request, request.SubjectToWrite(_state));
-        var version = await store.ReadAsync(() => Registration.FindExisting(_state, schema, new SchemaCandidate(_state, schema))) ?? await AddAsync(schema);
+        var version = await store.ReadAsync(() => Registration.FindExisting(_state, schema, new SchemaCandidate(_state, schema)))
+            ?? await store.WriteAsync(() => Registration.Decide(_state, schema));
         request.Response.Body = JsonText.Object(json =>
         {
             json.WriteNumber("id", version.Id);
@@ -37,16 +37,6 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             json.WriteString("guid", version.Guid);
             request.Format(_table, version).Write(json);
         });
-    }
-
-    private async Task<SchemaVersion> AddAsync(SchemaRequest schema)
-    {
-        var version = await store.WriteAsync(() => Registration.Decide(_state, schema));
-
-        // The schema is not rejected, because it works if the two versions are compatible.
-        if (_table.FindReferenceConflict(version) is { } conflict)
-            RegistryLogMessages.ReferenceIgnored(logger, version.Version, version.Subject, conflict.Name, conflict.Used.Id, conflict.Ignored.Id);
-        return version;
     }
 
     private byte[] LookUp(RestContext request)

@@ -32,7 +32,7 @@ internal sealed class RegistryHandler : IHttpHandler
         (_authenticator, _memory, _time, _logger) = (options.Rest.Authenticator, memory, time, logger);
         new SchemaRoutes(store).Map(_routes);
         new SubjectRoutes(store).Map(_routes);
-        new RegistrationRoutes(store, options, logger).Map(_routes);
+        new RegistrationRoutes(store, options).Map(_routes);
         new SettingRoutes(store, options).Map(_routes);
     }
 

@@ -11,13 +11,10 @@ internal static class CompatibilityCheck
     /// <summary>Describes the conflicts with the newest incompatible version. Returns an empty list if the schema is compatible.</summary>
     public static List<string> Run(SchemaTable table, SchemaCandidate candidate, IEnumerable<SchemaVersion> ascendingVersions)
     {
-        var level = candidate.Config.Level!;
-        if (level == "NONE")
-            return [];
-        var versions = ascendingVersions.Reverse();
+        var (level, versions) = (candidate.Config.Level!, ascendingVersions);
         if (candidate.Config.Group is { } property && candidate.Contract.FindProperty(property) is var group)
             versions = versions.Where(version => version.Content.Contract.FindProperty(property) == group);
-        foreach (var old in level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? versions : versions.Take(1))
+        foreach (var old in CompatibilityLevels.SelectVersions(level, versions))
         {
             if (Compare(table, candidate, old, level).Take(MaxReasons).ToList() is not { Count: > 0 } reasons)
                 continue;
@@ -32,10 +29,8 @@ internal static class CompatibilityCheck
     {
         if (old.Content.Type != candidate.Type)
             return [Format(new("SCHEMA_TYPE_CHANGED", "/", $"The schema type changed from {old.Content.Type} to {candidate.Type}"), "new")];
-        var (previous, isLenient) = (ParseStored(table, old), candidate.Config.Policy == "LENIENT");
-        var backward = level.StartsWith("FORWARD", StringComparison.Ordinal) ? [] : candidate.Parsed.CheckCanRead(previous, isLenient);
-        var forward = level.StartsWith("BACKWARD", StringComparison.Ordinal) ? [] : previous.CheckCanRead(candidate.Parsed, isLenient);
-        return backward.Select(reason => Format(reason, "new")).Concat(forward.Select(reason => Format(reason, "old")));
+        var conflicts = CompatibilityLevels.Compare(level, candidate.Parsed, ParseStored(table, old), candidate.Config.Policy == "LENIENT");
+        return conflicts.Select(conflict => Format(conflict.Reason, conflict.IsNewReader ? "new" : "old"));
     }
 
     private static ParsedSchema ParseStored(SchemaTable table, SchemaVersion old)

@@ -19,7 +19,7 @@ internal static class SchemaResolver
             SchemaContent.Protobuf => SchemaType.Protobuf,
             _ => throw new InvalidSchemaException($"The schemaType '{content.Type}' is not one of AVRO, JSON and PROTOBUF."),
         };
-        return SchemaParser.Parse(type, content.Text, Resolve(table, context, content), validate);
+        return SchemaParser.Parse(type, content.Text, Resolve(table, context, content, validate), validate);
     }
 
     /// <summary>Applies the checks for new schemas. The check of Avro's field defaults is optional.</summary>
@@ -31,7 +31,7 @@ internal static class SchemaResolver
             return;
         }
         var names = new Dictionary<string, AvroType>();
-        foreach (var imported in Resolve(table, context, content).Select(reference => reference.Text).Distinct())
+        foreach (var imported in Resolve(table, context, content, validate: true).Select(reference => reference.Text).Distinct())
             _ = new AvroParser(names, validate: false, isImport: true).Parse(imported);
         _ = new AvroParser(names, validate: true, isImport: false).Parse(content.Text);
     }
@@ -48,47 +48,30 @@ internal static class SchemaResolver
     public static SchemaVersion Follow(this SchemaTable table, string context, SchemaReference reference, bool includeDeleted) =>
         table.Find(SubjectNames.Qualify(context, reference.Subject), reference.Version, includeDeleted) ?? throw new MissingReferenceException(reference);
 
-    /// <summary>Finds a reference name under which a schema reaches two different schemas. Parsing uses the first one for both.</summary>
-    public static ReferenceConflict? FindReferenceConflict(this SchemaTable table, SchemaVersion root)
-    {
-        var used = new Dictionary<string, SchemaVersion>();
-        return Visit(root, 1);
-
-        ReferenceConflict? Visit(SchemaVersion referrer, int depth)
-        {
-            foreach (var reference in referrer.Content.References)
-            {
-                if (table.Find(SubjectNames.Qualify(referrer.Context, reference.Subject), reference.Version, includeDeleted: true) is not { } target)
-                    continue;
-                if (used.TryAdd(reference.Name, target))
-                {
-                    if (depth < SchemaLimits.MaxReferenceDepth && Visit(target, depth + 1) is { } nested)
-                        return nested;
-                }
-                else if (used[reference.Name].Content with { Contract = target.Content.Contract } != target.Content)
-                {
-                    return new ReferenceConflict(reference.Name, used[reference.Name], target);
-                }
-            }
-            return null;
-        }
-    }
-
-    // Lists the transitive references, dependencies first. The first use of a name wins.
-    private static List<ResolvedReference> Resolve(SchemaTable table, string rootContext, SchemaContent root)
+    // Lists the transitive references, dependencies first. The first use of a name wins, so in a new schema it must be the newest version.
+    private static List<ResolvedReference> Resolve(SchemaTable table, string rootContext, SchemaContent root, bool validate)
     {
         const int MaxTotalBytes = 16 * 1024 * 1024;
-        var (resolved, names, bytes) = (new List<ResolvedReference>(), new HashSet<string>(), 0);
+        var (resolved, names, bytes) = (new List<ResolvedReference>(), new Dictionary<string, SchemaVersion>(), 0);
         Visit(rootContext, root, 1);
         return resolved;
 
         void Visit(string context, SchemaContent content, int depth)
         {
-            foreach (var reference in content.References.Where(reference => names.Add(reference.Name)))
+            foreach (var reference in content.References)
             {
+                if (names.TryGetValue(reference.Name, out var used))
+                {
+                    if (validate && !Replaces(used, table.Follow(context, reference, includeDeleted: true)))
+                        throw new InvalidSchemaException(
+                            $"The reference name '{reference.Name}' stands for both version {used.Version} of '{used.Subject}' and version {reference.Version} "
+                                + $"of '{reference.Subject}'. Refer to one schema everywhere, or list the newest version first in the references."
+                        );
+                    continue;
+                }
                 if (depth > SchemaLimits.MaxReferenceDepth)
                     throw new InvalidSchemaException($"References are nested more than {SchemaLimits.MaxReferenceDepth} levels deep.");
-                var target = table.Follow(context, reference, includeDeleted: true);
+                var target = names[reference.Name] = table.Follow(context, reference, includeDeleted: true);
                 if (names.Count > SchemaLimits.MaxReferences || (bytes += target.Content.Size) > MaxTotalBytes)
                     throw new InvalidSchemaException($"The references exceed the limit of {SchemaLimits.MaxReferences} schemas or {MaxTotalBytes} bytes.");
                 Visit(target.Context, target.Content, depth + 1);
@@ -96,10 +79,10 @@ internal static class SchemaResolver
             }
         }
     }
-}
 
-/// <summary>Two different schemas that one schema reaches under the same reference name.</summary>
-internal sealed record ReferenceConflict(string Name, SchemaVersion Used, SchemaVersion Ignored);
+    private static bool Replaces(SchemaVersion used, SchemaVersion other) =>
+        (used.Subject == other.Subject && used.Version >= other.Version) || used.Content with { Contract = other.Content.Contract } == other.Content;
+}
 
 /// <summary>A referenced version is not in the state. Unlike other schema errors, reading the topic to its end may fix this.</summary>
 internal sealed class MissingReferenceException(SchemaReference reference)

@@ -1,4 +1,5 @@
 using Barnabas.Registry.State;
+using Barnabas.Schemas;
 
 namespace Barnabas.Registry.Rules;
 
@@ -9,8 +10,8 @@ internal static class SettingChanges
     {
         if (update == new SubjectConfig() && cleared is [])
             throw RegistryException.InvalidConfig("The request has no supported setting, such as 'compatibility', 'normalize' or 'validateNewSchemas'.");
-        if (update.Level is { } level && !SubjectConfig.Levels.Contains(level))
-            throw RegistryException.InvalidConfig($"Invalid compatibility level. Set 'compatibility' to one of {string.Join(", ", SubjectConfig.Levels)}.");
+        if (update.Level is { } level && !CompatibilityLevels.All.Contains(level))
+            throw RegistryException.InvalidConfig($"Invalid compatibility level. Set 'compatibility' to one of {string.Join(", ", CompatibilityLevels.All)}.");
         if (update.Policy is not (null or "STRICT" or "LENIENT"))
             throw RegistryException.InvalidConfig("Invalid compatibility policy. Valid values are STRICT and LENIENT.");
         SubjectNames.Validate(scope);

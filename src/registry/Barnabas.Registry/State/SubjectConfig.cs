@@ -9,9 +9,6 @@ internal sealed record SubjectConfig
     /// <summary>The name of <see cref="Level"/> in stored records and in GET responses.</summary>
     public const string StoredLevelField = "compatibilityLevel";
 
-    public static IReadOnlyList<string> Levels { get; } =
-    ["NONE", "BACKWARD", "FORWARD", "FULL", "BACKWARD_TRANSITIVE", "FORWARD_TRANSITIVE", "FULL_TRANSITIVE"];
-
     public string? Level { get; init; }
 
     /// <summary>STRICT or LENIENT.</summary>

@@ -193,6 +193,7 @@ internal sealed class SchemaStore : IAsyncDisposable
                 return write.Change.Result;
         }
         await _guard.CheckAsync(write.Change.Records, cancellationToken);
+        RequireOriginal();
         if (!write.IsPromotion && !_origin.IsLocal)
             await _guard.RequireNoMirrorAsync(write.MirrorChecksAtArrival, cancellationToken);
         if (!_writer.HasClaim)
@@ -204,12 +205,7 @@ internal sealed class SchemaStore : IAsyncDisposable
             if (write.Receipt.IsCommitted)
                 return write.Change.Result;
             write.Change = write.Decide();
-        }
-        if (!write.IsPromotion && _origin.IsRemote)
-        {
-            await _writer.CommitAsync(Promotion.ReserveIds(State), null, cancellationToken);
-            RegistryLogMessages.Promoted(_logger, _options.Topic, Promotion.SkippedIds);
-            write.Change = write.Decide();
+            RequireOriginal();
         }
 
         // Other registries also read aborted records. Reserving the ID first means that even an aborted record never shares it with another schema.
@@ -218,6 +214,13 @@ internal sealed class SchemaStore : IAsyncDisposable
         if (write.Change.Records.Count > 0)
             await _writer.CommitAsync(write.Change.Records, write.Receipt = new WriteReceipt(), cancellationToken);
         return write.Change.Result;
+
+        // A mirror that is down or cannot be seen may still deliver the source's changes, so only an operator knows that the topic can be taken over.
+        void RequireOriginal()
+        {
+            if (!write.IsPromotion && _origin.IsRemote)
+                throw _guard.Standby("was copied from another registry's");
+        }
     }
 
     private sealed class PendingWrite<T>(Func<Change<T>> decide, int mirrorChecks)

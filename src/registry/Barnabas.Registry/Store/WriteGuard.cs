@@ -45,13 +45,14 @@ internal sealed class WriteGuard(StoreOptions options, RegistryState state, Admi
             Interlocked.Increment(ref _mirrorChecks);
         }
         if (_mirrorSource is { } source)
-        {
-            throw RegistryException.NoWriter(
-                $"This registry is a standby, because the topic {options.Topic} is mirrored from '{source}'. Send writes to that cluster's registry. "
-                    + "After a failover, stop mirroring the topic, and send POST /promote to this registry."
-            );
-        }
+            throw Standby($"is mirrored from '{source}'");
     }
+
+    public RegistryException Standby(string reason) =>
+        RegistryException.NoWriter(
+            $"This registry is a standby, because the topic {options.Topic} {reason}. Send writes to the primary registry. "
+                + "After a failover or a migration, stop mirroring the topic, and send POST /promote to this registry."
+        );
 
     public void ThrowIfPermanent(KafkaException error)
     {

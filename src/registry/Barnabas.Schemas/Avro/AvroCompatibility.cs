@@ -1,15 +1,15 @@
 namespace Barnabas.Schemas.Avro;
 
 /// <summary>Applies Avro's schema resolution rules, with the verdicts and rule names of Java's <c>SchemaCompatibility</c>.</summary>
-/// <remarks>Unlike in Java, an invalid default does not count as a default.</remarks>
-internal sealed class AvroCompatibility
+/// <remarks>Unlike in Java, an invalid default does not count as a default, and only a lenient check lets a number change its scale or unit.</remarks>
+internal sealed class AvroCompatibility(bool isLenient)
 {
     private readonly Dictionary<(AvroType Reader, AvroType Writer), Problem[]> _results = [];
     private readonly Dictionary<AvroType, ILookup<string, AvroType>> _branchesByName = [];
     private readonly WorkBudget _budget = new("check its compatibility");
 
-    public static IReadOnlyList<Incompatibility> Check(AvroType reader, AvroType writer) =>
-        [.. new AvroCompatibility().Compare(reader, writer, new(null, "", 0, null)).Select(problem => problem.ToIncompatibility()).Distinct()];
+    public static IReadOnlyList<Incompatibility> Check(AvroType reader, AvroType writer, bool isLenient) =>
+        [.. new AvroCompatibility(isLenient).Compare(reader, writer, new(null, "", 0, null)).Select(problem => problem.ToIncompatibility()).Distinct()];
 
     private Problem[] Compare(AvroType reader, AvroType writer, Location at)
     {
@@ -33,6 +33,13 @@ internal sealed class AvroCompatibility
             return CompareBranches(reader, writer, at);
         if (!CanRead(reader.Kind, writer.Kind))
             return [new("TYPE_MISMATCH", at, () => $"has type {reader} in the reader schema, which cannot read the writer's type {writer}.")];
+        if (!isLenient && AvroDecimal.Of(reader)?.Scale - AvroDecimal.Of(writer)?.Scale is not (null or 0))
+            return [new("DECIMAL_SCALE_MISMATCH", at, () => "has another scale in the reader schema, which would change the writer's values.")];
+        if (!isLenient && AvroTimes.HaveDifferentUnits(reader, writer))
+            return
+            [
+                new("TIME_UNIT_MISMATCH", at, () => $"is a {reader.LogicalType} in the reader schema, which would misread the writer's {writer.LogicalType}."),
+            ];
         if (reader.Kind is AvroKind.Array or AvroKind.Map)
             return Compare(reader.Items, writer.Items, at.Enter(reader.Kind == AvroKind.Array ? "/items" : "/values"));
         return reader.IsNamed ? CompareNamed(reader, writer, at).Concat(reader.Fields.SelectMany(field => CompareField(reader, field, writer, at))) : [];

@@ -216,8 +216,12 @@ internal sealed class AvroJsonEncoder(int inputBytes)
         if (text.AsSpan().ContainsAnyExceptInRange('\0', (char)byte.MaxValue))
             return null;
         var bytes = Encoding.Latin1.GetBytes(text);
-        return syntax == Syntax.Standard && AvroDecimal.Of(type)?.Fits(bytes) is false ? null : bytes;
+        return syntax == Syntax.Standard && AvroDecimal.Of(type) is { } limits && (!limits.Fits(bytes) || IsQuotedFraction(value)) ? null : bytes;
     }
+
+    // Real bytes hardly ever spell a number with a point, and can then be escaped. They often spell digits: "1" is 0.49 with the scale 2.
+    private static bool IsQuotedFraction(JsonElement text) =>
+        text.GetRawText()[1..^1].TrimStart('-', '+').Split('.', ',') is [[_, ..] whole, [_, ..] fraction] && (whole + fraction).All(char.IsAsciiDigit);
 
     private static Mismatch WrongType(AvroType type, JsonElement value) =>
         new("", () => $"has type {type}, which cannot hold {SchemaJson.Abbreviate(value)}{AdviseOnDecimal(type, value)}");

@@ -45,7 +45,8 @@ internal sealed class AvroSchema : ParsedSchema
     public override string Format(string format) =>
         format.Equals("resolved", StringComparison.OrdinalIgnoreCase) ? AvroPrinter.Print(Root, normalize: false, inlineImports: true) : CanonicalText;
 
-    public override IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool lenient) => AvroCompatibility.Check(Root, ((AvroSchema)writer).Root);
+    public override IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool lenient) =>
+        AvroCompatibility.Check(Root, ((AvroSchema)writer).Root, lenient);
 
     public override string DecodeToJson(ReadOnlyMemory<byte> payload, JsonStyle style) => AvroJsonDecoder.Decode(Root, payload, style);
 

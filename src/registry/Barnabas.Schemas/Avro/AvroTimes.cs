@@ -43,6 +43,10 @@ internal static partial class AvroTimes
         return remainder == 0 && value >= long.MinValue && value <= long.MaxValue ? (long)value : null;
     }
 
+    /// <summary>Whether both types are temporal, and count in different units or from different origins.</summary>
+    public static bool HaveDifferentUnits(AvroType first, AvroType second) =>
+        LayoutOf(first) is { } one && LayoutOf(second) is { } other && (one.Pattern, one.UnitNanos) != (other.Pattern, other.UnitNanos);
+
     private static (string Pattern, long UnitNanos, bool IsUtc)? LayoutOf(AvroType type) =>
         (type.Kind, type.LogicalType) switch
         {

@@ -5,6 +5,7 @@ namespace Barnabas.Schemas.Tests.Avro;
 public sealed class AvroPayloadTests
 {
     private const string Price = "{'type':'bytes','logicalType':'decimal','precision':4,'scale':2}";
+    private const string Amount = "{'type':'bytes','logicalType':'decimal','precision':38,'scale':2}";
 
     private static readonly string s_order = AvroRecord(
         "Order",
@@ -62,11 +63,20 @@ public sealed class AvroPayloadTests
     [Theory]
     [InlineData(Price, "'12.34'")]
     [InlineData("['null'," + Price + "]", "{'bytes':'12.34'}")]
-    public void Decimal_whose_bytes_exceed_the_precision_is_rejected(string text, string json) =>
+    [InlineData(Price, "'abcd'")]
+    [InlineData(Amount, "'12.34'")]
+    [InlineData(Amount, "'-0,5'")]
+    public void Decimal_in_quotes_is_rejected_if_it_has_a_point_or_exceeds_the_precision(string text, string json) =>
         Assert.Contains(
             "as a JSON number without quotes",
             Assert.Throws<InvalidDataException>(() => ParseAvro(text).EncodeFromJson(Quoted(json), JsonStyle.Standard, null)).Message
         );
+
+    [Theory]
+    [InlineData("'1'", "31")]
+    [InlineData("'1\\u002E2'", "312E32")]
+    public void Decimal_bytes_may_spell_digits(string json, string hex) =>
+        Assert.Equal(hex, Convert.ToHexString(ParseAvro(Amount).EncodeFromJson(Quoted(json), JsonStyle.Standard, null)));
 
     [Theory]
     [InlineData("{'type':'array','items':'null'}", "FEFFFFFF0F00")]

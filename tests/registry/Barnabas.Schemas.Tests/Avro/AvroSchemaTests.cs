@@ -91,6 +91,19 @@ public sealed class AvroSchemaTests
             SchemaParser.Parse(SchemaType.Avro, Quoted(AvroRecord("R", $"{{'name':'a','type':{type},'default':{value}}}")), [], validate: false);
     }
 
+    [Theory]
+    [InlineData("'bytes','logicalType':'decimal','precision':9,'scale':2", "'bytes','logicalType':'decimal','precision':9,'scale':3", "DECIMAL_SCALE_MISMATCH")]
+    [InlineData("'bytes','logicalType':'decimal','precision':9,'scale':2", "'bytes','logicalType':'decimal','precision':12,'scale':2", null)]
+    [InlineData("'long','logicalType':'timestamp-millis'", "'long','logicalType':'timestamp-micros'", "TIME_UNIT_MISMATCH")]
+    [InlineData("'int','logicalType':'date'", "'long','logicalType':'timestamp-millis'", "TIME_UNIT_MISMATCH")]
+    [InlineData("'long'", "'long','logicalType':'timestamp-millis'", null)]
+    public void A_number_keeps_its_scale_and_unit_unless_the_policy_is_lenient(string before, string after, string? rule)
+    {
+        var (writer, reader) = (ParseAvro($"{{'type':{before}}}"), ParseAvro($"['null',{{'type':{after}}}]"));
+        Assert.Equal(rule, reader.CheckCanRead(writer, lenient: false).Select(problem => problem.Rule).LastOrDefault());
+        Assert.Empty(reader.CheckCanRead(writer, lenient: true));
+    }
+
     [Fact]
     public void Large_union_can_be_reordered()
     {

@@ -46,7 +46,8 @@ public sealed partial class JavaAvroTests
         if ((Parse(readerText, (string?)java["reader"]), Parse(writerText, (string?)java["writer"])) is not ({ } reader, { } writer))
             return;
         var expected = java["rules"]!.AsArray().GetValues<string>().ToHashSet();
-        var problems = reader.CheckCanRead(writer, lenient: false);
+        // Java does not compare logical types.
+        var problems = reader.CheckCanRead(writer, lenient: true);
         var actual = problems.Select(problem => problem.Rule).ToHashSet();
         // Java also counts a default that is not a symbol of its enum, or does not have the size of its fixed.
         if (problems.Any(problem => problem.Description.Contains("is not a valid")))
