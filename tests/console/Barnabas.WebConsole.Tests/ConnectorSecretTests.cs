@@ -101,6 +101,29 @@ public sealed class ConnectorSecretTests
     }
 
     [Fact]
+    public async Task The_salts_in_keys_are_hidden_and_survive_an_edit()
+    {
+        const string Prefix = "column.mask.hash.SHA-256.with.salt.";
+        await using var console = await SecuredConsole.StartAsync();
+        var admin = await console.SignInAsync("admin");
+        (console.Connect.Config[Prefix + "MARKER-a"], console.Connect.Config[Prefix + "MARKER-b"]) = ("hr.staff.name", "hr.staff.phone");
+        var expected = new Dictionary<string, string>(console.Connect.Config) { [Prefix + "MARKER-b"] = "hr.staff.email" };
+        var config = await ConfigAsync(console, admin);
+        Assert.Equal(("hr.staff.name", "hr.staff.phone"), (config[Prefix + "[hidden]"], config[Prefix + "[hidden]2"]));
+        config[Prefix + "[hidden]2"] = "hr.staff.email";
+
+        foreach (var path in (string[])[ValidatePath, ConfigPath])
+        {
+            var (status, text) = await console.SendAsync(admin, "PUT", path, config);
+            Assert.Equal((200, false), (status, text.Contains(FakeConnect.Marker, StringComparison.Ordinal)));
+        }
+
+        Assert.Equal(expected, console.Connect.Config);
+        config[Prefix + "[hidden]3"] = "hr.staff.city";
+        Assert.Equal(400, (await console.SendAsync(admin, "PUT", ConfigPath, config)).Status);
+    }
+
+    [Fact]
     public async Task A_stored_secret_is_not_moved_or_sent_to_another_destination()
     {
         await using var console = await SecuredConsole.StartAsync();
@@ -148,6 +171,12 @@ public sealed class ConnectorSecretTests
     [InlineData("urls", "https://a:1234@one,https://token@two", "https://a:[hidden]@one,https://[hidden]@two")]
     [InlineData("url", "https://api.example/v1?key=abc&page=1&sig=def", "https://api.example/v1?key=[hidden]&page=1&sig=[hidden]")]
     [InlineData("url", "https://app:${env:PASSWORD}@api.example", "https://app:${env:PASSWORD}@api.example")]
+    [InlineData("url", "https://api.example/w?appid=abc&lat=-3.5&units=metric&id={Id}", "https://api.example/w?appid=[hidden]&lat=-3.5&units=metric&id={Id}")]
+    [InlineData("url", "https://c9akciq32xyz7abcd.example/0a1b2c3d4e5f6071/daily-report-2024", "https://c9akciq32xyz7abcd.example/[hidden]/daily-report-2024")]
+    [InlineData("url", "https://sk_live_51Habc9defgh:@api.example", "https://[hidden]:@api.example")]
+    [InlineData("http.request.parameters", "appid=abc&since=${offset}&id=${env:ID}", "appid=[hidden]&since=${offset}&id=${env:ID}")]
+    [InlineData("http.request.body", """{"appid": "0a1b2c3d4e5f6071", "page": 1}""", """{"appid": "[hidden]", "page": 1}""")]
+    [InlineData("file", "/data/0a1b2c3d4e5f6071?a=b", "/data/0a1b2c3d4e5f6071?a=b")]
     [InlineData("extra", "Authorization: Bearer abc def", "Authorization: Bearer [hidden]")]
     [InlineData("database.password", "${file:/run/secret:password}", "${file:/run/secret:password}")]
     [InlineData("database.password", "a${b}c", "[hidden]")]

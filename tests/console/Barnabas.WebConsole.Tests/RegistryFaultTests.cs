@@ -37,6 +37,7 @@ public sealed class RegistryFaultTests
         Assert.InRange(registry.Requests.Count, 1, 40);
         Assert.Equal("\"a\"", (await decoder.DecodeAsync(new(new("t", 0), 200, null, [0, 0, 0, 0, 1, 2, 97]), default)).Value.Text);
         Assert.NotNull((await decoder.DecodeAsync(new(new("t", 0), 201, null, [0, 0, 0, 0, 1, 80, 97]), default)).Value.Error);
+        Assert.Equal("Avro #1 or Int64", (await decoder.DecodeAsync(new(new("t", 0), 202, null, [0, 0, 0, 0, 1, 4, 97, 98]), default)).Value.Format);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class SchemaRouteTests
     [Theory]
     [InlineData(SchemaType.Avro, """{"type":"record","name":"O","fields":[{"name":"price","type":["null","int"]}]}""", "Avro #1", "020E")]
     [InlineData(SchemaType.Json, """{"type":"object","properties":{"price":{"type":"integer"}}}""", "JSON Schema #1", "7B227072696365223A377D")]
-    [InlineData(SchemaType.Protobuf, """syntax = "proto3"; message O { int32 price = 1; }""", "Protobuf #1", "000807")]
+    [InlineData(SchemaType.Protobuf, """syntax = "proto3"; message O { int32 price = 1; }""", "Protobuf #1 or Int64", "000807")]
     public async Task Records_are_produced_decoded_and_searched_by_schema(SchemaType type, string schema, string label, string hex)
     {
         await using var registry = await TestSchemaRegistry.StartAsync();

@@ -32,11 +32,15 @@ public sealed class TopicSettingTextTests
     [InlineData("compact", "cleanup.policy", "delete", true)]
     [InlineData("compact", "retention.ms", "30", false)]
     [InlineData("delete", "segment.ms", "30", false)]
+    [InlineData("compact", "min.compaction.lag.ms", "30", true)]
+    [InlineData("compact", "min.compaction.lag.ms", "90", false)]
+    [InlineData("delete", "min.compaction.lag.ms", "30", false)]
     public void RetentionChange_finds_the_changes_that_delete_records(string policy, string name, string? value, bool deletes)
     {
         ConfigEntry[] configs =
         [
             new() { Name = "cleanup.policy", Value = policy },
+            new() { Name = "min.compaction.lag.ms", Value = "60" },
             new()
             {
                 Name = "retention.ms",

@@ -47,6 +47,23 @@ public static partial class SecretText
         return Exclude(text, found);
     }
 
+    /// <summary>
+    /// Finds the credentials inside a setting, and the parts of an HTTP request that could be one. An API can give its key any name, so these are all query
+    /// values that are not known to be harmless, and the random tokens in a URL or a body.
+    /// </summary>
+    public static List<Range> FindPossibleCredentials(string key, string value)
+    {
+        var plain = Variable().Replace(value, variable => new string('x', variable.Length));
+        var isPartOfRequest = key.EndsWith("parameters", StringComparison.Ordinal) || key.EndsWith("body", StringComparison.Ordinal);
+        var start =
+            isPartOfRequest ? 0
+            : HttpScheme().Match(plain) is { Success: true } url ? url.Index
+            : plain.Length;
+        var values = QueryParameter().Matches(plain, start).Where(pair => !HarmlessParameter().IsMatch(pair.Value)).Select(pair => pair.Groups["value"]);
+        var tokens = HostOrToken().Matches(plain, start).Select(match => match.Groups["token"]).Where(token => MixedDigits().IsMatch(token.Value));
+        return Exclude(value, [.. FindCredentials(value, isMessage: false), .. values.Concat(tokens).Select(part => part.Index..(part.Index + part.Length))]);
+    }
+
     /// <summary>Replaces the given ranges of a text with <see cref="Mask"/>.</summary>
     public static string Hide(string text, IEnumerable<Range> ranges)
     {
@@ -140,6 +157,27 @@ public static partial class SecretText
         TimeoutMs
     )]
     private static partial Regex Assignment();
+
+    [GeneratedRegex("(http|ws)s?://", Options, TimeoutMs)]
+    private static partial Regex HttpScheme();
+
+    [GeneratedRegex(@"(?<=^|[?&])[^\s=?&]+=(?<value>[^\s&]+)", Options, TimeoutMs)]
+    private static partial Regex QueryParameter();
+
+    // The common options of APIs, and short numbers, dates, Booleans and the placeholders of URL templates.
+    [GeneratedRegex(
+        @"^((format|units?|lang(uage)?|locale|sort|order|fields|limit|time_?zone)=|[^=]+=(-?\d{1,5}(\.\d+)?|\d{4}-\d\d-[\dTZ:.+-]+|true|false|\$?\{\w+\})$)",
+        Options,
+        TimeoutMs
+    )]
+    private static partial Regex HarmlessParameter();
+
+    // The first alternative skips a host, because cloud providers generate such names.
+    [GeneratedRegex(@"(?<=://|@)(?>[\w.:-]+)(?![^\s/]*@)|(?<token>[\w-]{16,})", Options, TimeoutMs)]
+    private static partial Regex HostOrToken();
+
+    [GeneratedRegex(@"[a-z]\d+[a-z]|\d[a-z]+\d", Options, TimeoutMs)]
+    private static partial Regex MixedDigits();
 
     [GeneratedRegex(@"\G(""(\\.|[^""\\])*""|'(\\.|''|[^'\\])*'|\{(\}\}|[^}])*\})", Options | RegexOptions.Singleline, TimeoutMs)]
     private static partial Regex Quoted();

@@ -48,6 +48,16 @@ internal static class ConnectJson
             return;
         foreach (var (key, value) in ToConfig(members))
             members[key] = secrets.MaskValue(key, value);
+        foreach (var (masked, key) in ConnectorSecrets.SaltedKeys(members.Select(member => member.Key)))
+            Rename(members, key, masked);
+    }
+
+    /// <summary>Replaces the masked salts in the keys of an edited configuration by the stored ones. Returns the keys that have no stored salt.</summary>
+    public static List<string> RestoreSalts(JsonObject config, ConnectorSecrets stored)
+    {
+        foreach (var (masked, key) in ConnectorSecrets.SaltedKeys(stored.Config.Keys))
+            Rename(config, masked, key);
+        return [.. config.Select(member => member.Key).Where(key => SecretText.IsMasked(key) && !stored.Config.ContainsKey(key))];
     }
 
     /// <summary>Masks a validation result, which may quote both the submitted values and the resolved values of their variables.</summary>
@@ -85,6 +95,12 @@ internal static class ConnectJson
         }
 
         bool HasVariable(string key) => SecretText.HasVariable(secrets.Config.GetValueOrDefault(key, ""));
+    }
+
+    private static void Rename(JsonObject members, string from, string to)
+    {
+        if (members.TryGetPropertyValue(from, out var value) && members.Remove(from))
+            members[to] = value;
     }
 
     private static void Replace(JsonNode node, string text)

@@ -9,6 +9,9 @@ internal sealed partial class ConnectorSecrets
     // A shorter secret is masked in messages only as a whole word.
     private const int MinSubstringLength = 8;
 
+    // A query value that is this short would mask ordinary words of a message.
+    private const int MaxWordLength = 3;
+
     // Kafka Connect itself defines these, so they can be shown even if the plugin is unknown.
     private static readonly string[] FrameworkKeys =
     [
@@ -37,6 +40,7 @@ internal sealed partial class ConnectorSecrets
         [
             .. config
                 .SelectMany(pair => SecretsIn(pair.Key, pair.Value))
+                .Concat(config.Keys.Select(key => Salt().Match(key).Value))
                 .SelectMany(secret => (string[])[secret, Uri.UnescapeDataString(secret)])
                 .Select(secret => secret.Trim())
                 .Where(secret => secret.Length > 0 && secret != SecretText.Mask)
@@ -50,6 +54,16 @@ internal sealed partial class ConnectorSecrets
 
     public IReadOnlyDictionary<string, string> Config { get; }
 
+    /// <summary>Masks the salt that Debezium's <c>column.mask.hash</c> settings have in their name.</summary>
+    public static string MaskKey(string key) => Salt().Replace(key, SecretText.Mask);
+
+    /// <summary>Maps the masked form of each key that has a salt to the key. A number distinguishes several salts.</summary>
+    public static Dictionary<string, string> SaltedKeys(IEnumerable<string> keys) =>
+        keys.Where(key => Salt().IsMatch(key))
+            .Order(StringComparer.Ordinal)
+            .Index()
+            .ToDictionary(key => MaskKey(key.Item) + (key.Index > 0 ? $"{key.Index + 1}" : ""), key => key.Item);
+
     /// <summary>Masks a value of the connector's configuration, or one that a task or the validation derived from it.</summary>
     public string MaskValue(string key, string value)
     {
@@ -62,7 +76,7 @@ internal sealed partial class ConnectorSecrets
             return SecretText.Hide(value, SecretText.FindLiterals(value));
         if (value != own)
             value = HideKnownSecrets(value);
-        return SecretText.Hide(value, SecretText.FindCredentials(value, isMessage: false));
+        return SecretText.Hide(value, SecretText.FindPossibleCredentials(key, value));
     }
 
     /// <summary>Masks the secrets in an error message or a stack trace.</summary>
@@ -115,7 +129,7 @@ internal sealed partial class ConnectorSecrets
     {
         var credentials = SecretText.FindCredentials(value, isMessage: false).Select(range => value[range]);
         if (!IsSecret(key))
-            return credentials;
+            return credentials.Concat(SecretText.FindPossibleCredentials(key, value).Select(range => value[range]).Where(part => part.Length > MaxWordLength));
         // A message may quote a single header, or the password of user:password.
         var parts = value.Split([',', '|', ';', ':', '\n', ' ', '"']).Where(part => part.Length >= MinSubstringLength && !SecretText.HasVariable(value));
         return SecretText.FindLiterals(value).Select(range => value[range]).Concat(credentials).Concat(parts);
@@ -139,6 +153,9 @@ internal sealed partial class ConnectorSecrets
         }
         return text;
     }
+
+    [GeneratedRegex(@"(?<=column\.mask\.hash\..+\.with\.salt\.).+", RegexOptions.Singleline, matchTimeoutMilliseconds: 5_000)]
+    private static partial Regex Salt();
 
     // The message of Kafka's ConfigException.
     [GeneratedRegex(@"(?<=Invalid value ).*?(?= for configuration (?<key>[^\s:]+))", RegexOptions.Singleline, matchTimeoutMilliseconds: 5_000)]

@@ -111,9 +111,11 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
         var found = (isKey ? _lastKey : _lastValue) is { } last && last.Id == id ? last.Result : await FindAsync(schemas, id, isKey, stop);
         (isKey ? ref _lastKey : ref _lastValue) = (id, found);
         var payload = found.Schema is { } schema ? DecodeWith(schema, bytes, body) : PayloadFormatter.Undecodable(bytes, found.Error!);
-        if (!isAuto || payload.Error is null)
+        if (!isAuto)
             return payload;
-        // An Int64 also starts with a zero byte.
+        // An Int64 also starts with a zero byte, and its last three bytes can be valid for a schema.
+        if (payload.Error is null)
+            return bytes.Length == sizeof(long) && body.Length < bytes.Length ? payload with { Format = $"{payload.Format} or Int64" } : payload;
         var detected = PayloadFormatter.Detect(bytes);
         return detected.IsGuess && !found.IsUnavailable ? detected : detected with { Error = payload.Error, IsUndecoded = true };
     }

@@ -47,6 +47,7 @@ internal sealed class ConnectRoutes(ConnectWorker? connect, bool isReadOnly)
         {
             var request = ReadObject(context);
             var config = request["config"] as JsonObject ?? [];
+            RestoreSalts(context, config, ConnectorSecrets.None);
             var secrets = await RestoreAsync(worker, context, config, ConnectorSecrets.None);
             return Respond(await SendAsync(worker, context, request), secrets, body => ConnectJson.Mask(body, secrets));
         });
@@ -55,6 +56,7 @@ internal sealed class ConnectRoutes(ConnectWorker? connect, bool isReadOnly)
         {
             var config = ReadObject(context);
             var stored = await worker.StoredSecretsAsync(context["connector"], context.Stop);
+            RestoreSalts(context, config, stored);
             var secrets = await RestoreAsync(worker, context, config, stored);
             return Respond(await SendAsync(worker, context, config), secrets, body => ConnectJson.Mask(body, secrets));
         });
@@ -83,6 +85,13 @@ internal sealed class ConnectRoutes(ConnectWorker? connect, bool isReadOnly)
         }
     }
 
+    // A validation keeps the masks, because its response would quote the keys.
+    private static void RestoreSalts(RouteContext context, JsonObject body, ConnectorSecrets stored)
+    {
+        if (ConnectJson.RestoreSalts(body, stored) is [_, ..] unknown)
+            throw Reject(context, new(IsDestinationChanged: false, unknown));
+    }
+
     /// <summary>Replaces the masks in a request body by the stored secrets.</summary>
     /// <returns>The secrets of the configuration that the connector will have.</returns>
     private static async Task<ConnectorSecrets> RestoreAsync(ConnectWorker worker, RouteContext context, JsonObject body, ConnectorSecrets stored)
@@ -109,7 +118,7 @@ internal sealed class ConnectRoutes(ConnectWorker? connect, bool isReadOnly)
         var reason = error.IsDestinationChanged
             ? "The connection settings changed. Enter these secrets again:"
             : "A hidden value cannot be edited or copied. Enter the complete value of:";
-        return new FormatException($"{Wording.Of(reason, context.IsKorean)} {string.Join(", ", error.Keys)}");
+        return new FormatException($"{Wording.Of(reason, context.IsKorean)} {string.Join(", ", error.Keys.Select(ConnectorSecrets.MaskKey))}");
     }
 
     // The path is built from the matched segments, never from the raw target.

@@ -21,8 +21,11 @@ internal sealed record RetentionChange(long? MaxAgeMs, long? MaxBytes, bool MayD
         return new(
             Stricter("retention.ms"),
             Stricter("retention.bytes"),
-            (HasPolicy(after, "compact") && !HasPolicy(before, "compact")) || (IsTiered(before) && !IsTiered(after))
+            (HasPolicy(after, "compact") && (!HasPolicy(before, "compact") || CompactsEarlier())) || (IsTiered(before) && !IsTiered(after))
         );
+
+        bool CompactsEarlier() =>
+            name is "delete.retention.ms" or "min.compaction.lag.ms" or "max.compaction.lag.ms" && NumberOf(after, name) < NumberOf(before, name);
 
         long? Stricter(string limit) => LimitOf(after, limit) is var next && next < LimitOf(before, limit) ? next : null;
     }
@@ -50,7 +53,8 @@ internal sealed record RetentionChange(long? MaxAgeMs, long? MaxBytes, bool MayD
     private static bool IsTiered(Dictionary<string, string?> configs) => bool.TryParse(configs.GetValueOrDefault("remote.storage.enable"), out var on) && on;
 
     private static long LimitOf(Dictionary<string, string?> configs, string name) =>
-        HasPolicy(configs, "delete") && long.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var limit) && limit >= 0
-            ? limit
-            : long.MaxValue;
+        HasPolicy(configs, "delete") && NumberOf(configs, name) is long limit and >= 0 ? limit : long.MaxValue;
+
+    private static long? NumberOf(Dictionary<string, string?> configs, string name) =>
+        long.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var number) ? number : null;
 }
