@@ -1,7 +1,9 @@
 using Barnabas.Configuration.JavaText;
 using Barnabas.Operations;
 using Barnabas.Operations.Health;
+using Barnabas.Operations.Probing;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Acls;
 using Barnabas.Server;
 
 namespace Barnabas.Mirror.Migration;
@@ -14,17 +16,23 @@ internal static class ScopeChecks
         List<string> topics = [.. (await source.Admin.ListTopicsAsync(cancellationToken: stop)).Select(topic => topic.Name)];
         List<string> groups = [.. (await source.Admin.ListGroupsAsync([], [], cancellationToken: stop)).Select(group => group.GroupId)];
 
-        // A user with Describe on the cluster sees all groups.
         var access = await source.ProbeAuthorizerAsync(stop);
-        var findings = Of(scope, topics, groups, mayHideGroups: groups.Count == 0 && access == ErrorCode.ClusterAuthorizationFailed);
-        if (access is ErrorCode.None or ErrorCode.ClusterAuthorizationFailed)
+        if (access == ErrorCode.SecurityDisabled)
+            return Of(scope, topics, groups, [], mayHideGroups: false);
+        IEnumerable<AclBinding> acls = access == ErrorCode.None ? await source.Admin.DescribeAclsAsync(AclBindingFilter.Any, cancellationToken: stop) : [];
+        var hidden = await HiddenTopics.FindAsync(source.Admin, acls, topics, stop);
+
+        // A user with Describe on the cluster sees all groups. Without a group, the probe could make the source create its offsets topic.
+        var isRestricted = access == ErrorCode.ClusterAuthorizationFailed;
+        var findings = Of(scope, topics, groups, hidden, mayHideGroups: isRestricted && (groups.Count == 0 || await HidesGroupsAsync(source, stop)));
+        if (isRestricted)
         {
             findings.Add(
                 new(
                     Severity.Info,
                     "maybe-hidden",
-                    $"The source has an authorizer, and shows its user {Summaries.Count(topics.Count, "topic")} and {Summaries.Count(groups.Count, "group")}.",
-                    "Others are not migrated. Compare these counts with an administrator's, or grant Describe on all topics and groups."
+                    $"The source hides its ACLs, and shows its user {Summaries.Count(topics.Count, "topic")} and {Summaries.Count(groups.Count, "group")}.",
+                    "Others are not migrated. Compare these counts with an administrator's, or grant Describe on the cluster."
                 )
             );
         }
@@ -34,20 +42,40 @@ internal static class ScopeChecks
     /// <param name="scope">The selection.</param>
     /// <param name="topics">All topics that the source lists.</param>
     /// <param name="groups">All groups that the source lists.</param>
-    /// <param name="mayHideGroups">Whether an empty list of groups may be the result of missing ACLs.</param>
-    public static List<Finding> Of(MigrationScope scope, IReadOnlyList<string> topics, IReadOnlyList<string> groups, bool mayHideGroups)
+    /// <param name="hidden">The result of <see cref="HiddenTopics.FindAsync"/>.</param>
+    /// <param name="mayHideGroups">Whether the list of groups may be incomplete because of missing ACLs.</param>
+    public static List<Finding> Of(
+        MigrationScope scope,
+        IReadOnlyList<string> topics,
+        IReadOnlyList<string> groups,
+        IReadOnlyList<string> hidden,
+        bool mayHideGroups
+    )
     {
         List<Finding> findings = [];
         AddUnmatched("--topics", scope.Topics, [.. topics.Where(MigrationScope.IsMigratable)]);
         AddUnmatched("--groups", scope.Groups, groups);
-        if (mayHideGroups && scope is { Groups: null, ExcludedGroups: null })
+        if (hidden.Where(scope.HasTopic).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } selected)
+        {
+            var names = selected.Contains(HiddenTopics.UnusedName) ? "all topics" : $"the topics that match the ACLs for {Summaries.Of(selected)}";
+            findings.Add(
+                new(
+                    Severity.Critical,
+                    "topics-hidden",
+                    $"The source's user may not see {names}, so some may not be migrated.",
+                    "Grant Describe on them, or choose the topics to migrate with --topics or --exclude-topics."
+                )
+            );
+        }
+
+        if (mayHideGroups && scope.HasGroup(HiddenTopics.UnusedName))
         {
             findings.Add(
                 new(
                     Severity.Critical,
                     "groups-hidden",
-                    "The source lists no groups, and its user may lack the ACLs to see them.",
-                    "Grant Describe on the groups. If there are no groups to migrate, pass --exclude-groups '.*'."
+                    "The source's user may lack the ACLs to see all groups, so some may not be migrated.",
+                    "Grant Describe on the cluster, or name the groups with --groups. If there are none to migrate, pass --exclude-groups '.*'."
                 )
             );
         }
@@ -80,6 +108,12 @@ internal static class ScopeChecks
                 );
             }
         }
+    }
+
+    private static async Task<bool> HidesGroupsAsync(MigrationCluster source, CancellationToken stop)
+    {
+        var described = await source.Admin.DescribeClassicGroupsAsync([HiddenTopics.UnusedName], cancellationToken: stop);
+        return described[HiddenTopics.UnusedName].Error?.ErrorCode == ErrorCode.GroupAuthorizationFailed;
     }
 
     // Splits the pattern into its alternatives. A separator inside parentheses or brackets leaves an invalid expression before it, and is skipped.

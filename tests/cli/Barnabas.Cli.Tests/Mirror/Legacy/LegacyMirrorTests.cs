@@ -51,7 +51,7 @@ public sealed class LegacyMirrorTests : IAsyncLifetime
     {
         await _source.CreateAsync("orders", 1);
         await _source.WriteAsync("orders", Numbers(0, 5));
-        string[] consumer = [$"bootstrap.servers={_source.Servers}", $"group.id={Group}"];
+        string[] consumer = [$"bootstrap.servers={_source.Servers}", $"group.id={Group}", "auto.offset.reset=latest"];
         string[] producer = [$"bootstrap.servers={_target.Servers}"];
         await using (var first = RunningMirror.Legacy(consumer, producer, "--include", "orders"))
         {
@@ -119,14 +119,7 @@ public sealed class LegacyMirrorTests : IAsyncLifetime
     }
 
     private string[] Consumer() =>
-        [
-            $"bootstrap.servers={_source.Servers}",
-            $"group.id={Group}",
-            "auto.offset.reset=earliest",
-            "heartbeat.interval.ms=100",
-            "enable.auto.commit=true",
-            "auto.commit.interval.ms=1",
-        ];
+        [$"bootstrap.servers={_source.Servers}", $"group.id={Group}", "heartbeat.interval.ms=100", "enable.auto.commit=true", "auto.commit.interval.ms=1"];
 
     private RunningMirror Start(params string[] arguments) => RunningMirror.Legacy(Consumer(), [$"bootstrap.servers={_target.Servers}"], arguments);
 }

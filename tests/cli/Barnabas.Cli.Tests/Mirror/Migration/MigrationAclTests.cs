@@ -42,6 +42,53 @@ public sealed class MigrationAclTests
         }
     }
 
+    [Fact]
+    public async Task Topics_and_groups_that_ACLs_may_hide_fail_the_verification_unless_they_are_left_out()
+    {
+        await using var source = await MirroredCluster.StartAsync(
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("allow.everyone.if.no.acl.found", "true")
+        );
+        await using var target = await MirroredCluster.StartAsync();
+        await source.CreateAsync("orders");
+        await source.CreateAsync("secret");
+        await source.CommitAsync("shop", "orders", 0);
+        await AllowAsync((ResourceType.Topic, "secret", "User:other"));
+        Assert.Contains("CRITICAL  The source's user may not see the topics that match the ACLs for secret", await VerifyAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain("may not be migrated", await VerifyAsync("--exclude-topics", "secret"), StringComparison.Ordinal);
+
+        await AllowAsync(
+            (ResourceType.Topic, "*", "User:other"),
+            (ResourceType.Group, "*", "User:other"),
+            (ResourceType.Topic, "orders", "User:ANONYMOUS"),
+            (ResourceType.Group, "shop", "User:ANONYMOUS"),
+            (ResourceType.Cluster, AclBinding.ClusterName, "User:other")
+        );
+        var restricted = await VerifyAsync();
+        Assert.Contains("CRITICAL  The source's user may not see all topics", restricted, StringComparison.Ordinal);
+        Assert.Contains("CRITICAL  The source's user may lack the ACLs to see all groups", restricted, StringComparison.Ordinal);
+        var selected = await VerifyAsync("--topics", "orders", "--groups", "shop");
+        Assert.Contains("Topics are missing on the target: orders", selected, StringComparison.Ordinal);
+        Assert.DoesNotContain("may not be migrated", selected, StringComparison.Ordinal);
+
+        async Task AllowAsync(params (ResourceType Type, string Name, string User)[] rules)
+        {
+            var acls = rules.Select(rule => new AclBinding(
+                rule.Type,
+                rule.Name,
+                PatternType.Literal,
+                rule.User,
+                "*",
+                AclOperation.All,
+                AclPermissionType.Allow
+            ));
+            (await source.Admin.CreateAclsAsync([.. acls])).ThrowIfAnyFailed();
+        }
+
+        async Task<string> VerifyAsync(params string[] options) =>
+            (await VerbRun.RunAsync(["mirror", "--from", source.Servers, "--to", target.Servers, "--verify", "--idle-seconds", "0", .. options])).Out;
+    }
+
     [Theory]
     [LongScenarioData(true, AclOperation.DescribeConfigs)]
     [InlineData(false, AclOperation.All)]

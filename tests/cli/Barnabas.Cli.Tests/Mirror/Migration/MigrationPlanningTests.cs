@@ -144,7 +144,7 @@ public sealed class MigrationPlanningTests
     public void A_filter_entry_that_matches_nothing_is_critical(string filter, string? unmatched)
     {
         string[] names = ["orders", "payments"];
-        var findings = ScopeChecks.Of(new(Topics: new TopicFilter(filter), Groups: new TopicFilter(filter)), names, names, mayHideGroups: false);
+        var findings = ScopeChecks.Of(new(Topics: new TopicFilter(filter), Groups: new TopicFilter(filter)), names, names, [], mayHideGroups: false);
         Assert.Equal(
             unmatched is null ? [] : [unmatched + ".", unmatched + "."],
             findings.Where(finding => finding.Code == "unmatched-filter").Select(finding => finding.Problem.Split(": ")[1])
@@ -154,8 +154,9 @@ public sealed class MigrationPlanningTests
     [Fact]
     public void Groups_that_ACLs_may_hide_are_critical_unless_groups_are_excluded()
     {
-        Assert.Equal("groups-hidden", Assert.Single(ScopeChecks.Of(new(), [], [], mayHideGroups: true)).Code);
-        Assert.Empty(ScopeChecks.Of(new(ExcludedGroups: new TopicFilter(".*")), [], [], mayHideGroups: true));
+        Assert.Equal("groups-hidden", Assert.Single(ScopeChecks.Of(new(), [], [], [], mayHideGroups: true)).Code);
+        Assert.Single(ScopeChecks.Of(new(ExcludedGroups: new TopicFilter("a")), [], ["a", "b"], [], mayHideGroups: true));
+        Assert.Empty(ScopeChecks.Of(new(ExcludedGroups: new TopicFilter(".*")), [], [], [], mayHideGroups: true));
     }
 
     [Fact]
@@ -164,7 +165,7 @@ public sealed class MigrationPlanningTests
         string[] topics = ["__amazon_msk_canary", "__amazon_msk_connect_offsets_a", "mm2-configs.a.internal", "sales.internal", "shop-orders"];
         Assert.Equal(
             "Not migrated: topics: __amazon_msk_canary, mm2-configs.a.internal, shop-orders.",
-            Assert.Single(ScopeChecks.Of(new(ExcludedTopics: new TopicFilter("shop.orders")), topics, [], mayHideGroups: false)).Problem
+            Assert.Single(ScopeChecks.Of(new(ExcludedTopics: new TopicFilter("shop.orders")), topics, [], [], mayHideGroups: false)).Problem
         );
     }
 

@@ -77,7 +77,8 @@ internal sealed class LegacyMirrorVerb : Verb
         if (properties.GetValueOrDefault("enable.auto.commit", "").Trim().Equals("true", StringComparison.OrdinalIgnoreCase))
             LegacyMirrorLogMessages.AutoCommitIgnored(logger);
         properties["enable.auto.commit"] = "false";
-        properties.TryAdd("auto.offset.reset", "latest");
+        // The latest offset would skip the first records of a new topic, and all that remain after retention has overtaken the mirror.
+        properties.TryAdd("auto.offset.reset", "earliest");
         properties.Remove("key.deserializer");
         properties.Remove("value.deserializer");
         return ConsumerOptions.Parse(LoginFile.Complete(properties));
