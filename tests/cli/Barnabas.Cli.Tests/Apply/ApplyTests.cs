@@ -147,6 +147,9 @@ public sealed class ApplyTests(TestPlatform platform) : IClassFixture<TestPlatfo
     [Theory]
     [InlineData("-renamed", "", true)]
     [InlineData("-renamed", ", tasks.max: 2", true)]
+    [InlineData("-second", "-other", false)]
+    [InlineData("-renamed", ", value.converter.schemas.enable: false, consumer.override.max.poll.records: 9", true)]
+    [InlineData("-renamed", ", errors.deadletterqueue.topic.name: dead", true)]
     [InlineData("-second", ", file: /dev/null", false)]
     [InlineData("", ", consumer.override.group.id: other", true)]
     [InlineData("", ", consumer.override.group.id: connect-NAME", false)]
@@ -164,17 +167,32 @@ public sealed class ApplyTests(TestPlatform platform) : IClassFixture<TestPlatfo
     }
 
     [Fact]
-    public async Task A_salt_in_a_key_is_not_exported()
+    public async Task A_renamed_connector_with_another_topic_and_spelling_of_its_class_needs_the_option()
+    {
+        const string Class = "org.apache.kafka.connect.file.FileStreamSinkConnector";
+        Assert.Equal(0, (await platform.ApplyAsync("connectors: {one: {state: stopped, config: {connector.class: FileStreamSink, topics: one}}}")).Status);
+
+        var run = await platform.ApplyAsync($"connectors: {{both: {{config: {{connector.class: {Class}, topics: 'two, one'}}}}}}");
+
+        Assert.Equal(1, run.Status);
+        Assert.Contains("repeats the records of the connector one,", run.Error);
+    }
+
+    [Fact]
+    public async Task A_salt_in_a_key_is_neither_printed_nor_exported()
     {
         const string Config = "connector.class: FileStreamSink, topics: salted, column.mask.hash.SHA-256.with.salt.pepper: a.b.c";
-        Assert.Equal(0, (await platform.ApplyAsync($"connectors: {{salted: {{state: stopped, config: {{{Config}}}}}}}")).Status);
+        var invalid = await platform.ApplyAsync("connectors: {salted: {config: {column.mask.hash.SHA-256.with.salt.pepper: [a]}}}", "--json");
+        var applied = await platform.ApplyAsync($"connectors: {{salted: {{state: stopped, config: {{{Config}}}}}}}");
+        Assert.Contains("with.salt.[hidden]: ", invalid.Error);
+        Assert.Contains("with.salt.[hidden]: a.b.c", applied.Out);
         using var directory = new TestDirectory();
 
         var run = await platform.RunAsync("export", directory, "--allow-incomplete");
         using var deleted = await platform.Http.DeleteAsync(new Uri($"{platform.WorkerUrl}/connectors/salted"));
 
         Assert.Contains("The connector salted has a secret salt", run.Error);
-        Assert.All(directory.Files.Values.Append(run.Error), text => Assert.DoesNotContain("pepper", text));
+        Assert.All([.. directory.Files.Values, run.Error, invalid.Out, applied.Out], (string text) => Assert.DoesNotContain("pepper", text));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class DirectoryReaderTests
     [InlineData("topics: {a: [", "Invalid YAML")]
     [InlineData("topics: {a: {partitions: 1e3}}", "topics.a.partitions: Expected a whole number")]
     [InlineData("topics: {a: {config: {preallocate: no}}}", "either true or false")]
-    [InlineData("topics: {a: {config: {retention.bytes: 1GB}}}", "a size such as")]
+    [InlineData("topics: {a: {config: {retention.bytes: 1G}}}", "a size such as")]
     [InlineData("topics:\n  a:\n    config:\n      retention.ms:", "The value is missing.")]
     [InlineData("topics: {a b: {}}", "a.yaml:1: topics.a b: ")]
     [InlineData("topics: {__consumer_offsets: {}}", "internal topic")]

@@ -35,6 +35,7 @@ public sealed class ExportPropertyTests
         var export = await source.RunAsync("export", first);
         Assert.Equal((0, ""), (export.Status, export.Error));
         Assert.All(first.Files.Values.Append(export.Out), text => Assert.DoesNotContain(Secret, text));
+        Assert.Contains("maxId: 7", first.Files["schemas.yaml"]);
         Assert.DoesNotMatch("connect-|_schemas", first.Files["topics.yaml"]);
         Assert.EndsWith("No changes.\n", (await source.RunAsync("apply", first, "--dry-run")).Out);
         foreach (var line in first.Files["connectors.yaml"].Split('\n').Where(line => line.StartsWith("#   ", StringComparison.Ordinal)))
@@ -158,6 +159,9 @@ public sealed class ExportPropertyTests
             await SendAsync(HttpMethod.Delete, $"{registry}/subjects/{Uri.EscapeDataString(subject)}/versions/{random.Next(1, 4)}", null);
             await SendAsync(HttpMethod.Put, $"{registry}/config/{Uri.EscapeDataString(subject)}", new() { ["compatibility"] = Pick("FULL", "FORWARD") });
         }
+        await RegisterAsync("purged", "AVRO", "\"double\"");
+        await SendAsync(HttpMethod.Delete, $"{registry}/subjects/purged", null);
+        await SendAsync(HttpMethod.Delete, $"{registry}/subjects/purged?permanent=true", null);
         await SendAsync(HttpMethod.Put, $"{registry}/mode/whole", new() { ["mode"] = Pick("READONLY", "READWRITE") });
         await SendAsync(HttpMethod.Put, $"{registry}/config", new() { ["compatibility"] = Pick("BACKWARD", "FULL_TRANSITIVE") });
 
@@ -171,6 +175,7 @@ public sealed class ExportPropertyTests
                 ["db.password"] = Secret,
                 ["db.url"] = Pick($"jdbc:x://h/db?user=a&password={Secret}&ssl=true", $"mongodb://a:{Secret}@h/db"),
                 ["chat.url"] = $"https://h/services/T01/B02/{Secret}",
+                ["weather.url"] = $"https://h/weather?appid={Secret}&units=metric",
                 ["bot.url"] = Pick($"https://h/api/webhooks/12/{Secret}", $"https://h/bot12:{Secret}/sendMessage"),
                 ["db.sasl.jaas.config"] = $"M required user_a=\"{Secret}\";",
             };

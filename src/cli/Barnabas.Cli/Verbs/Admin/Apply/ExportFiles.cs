@@ -98,6 +98,7 @@ internal static partial class ExportFiles
         Map(
             ("version", Text($"{version.Version}")),
             ("id", Text($"{version.Id}")),
+            ("maxId", Text(version.MaxId is { } highest ? $"{highest}" : null)),
             ("deleted", Text(version.IsDeleted ? "true" : null)),
             ("type", Text(version.Schema.Type.ToString().ToUpperInvariant())),
             (

@@ -3,17 +3,13 @@ using Barnabas.Cli.Verbs.Admin.Apply.Clients;
 using Barnabas.Cli.Verbs.Admin.Apply.Files;
 using Barnabas.Cli.Verbs.Admin.Apply.Planning;
 using Barnabas.Operations.Probing;
-using Barnabas.Protocol;
-using Barnabas.Protocol.Acls;
+using Barnabas.WebConsole.Connecting;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply;
 
 /// <summary>Reads all resources of a cluster for an export. Whatever exists, or may exist, and cannot be exported becomes an error of the snapshot.</summary>
 internal sealed partial class ExportReader(ClusterClients cluster)
 {
-    // Only a permission for all names covers this one.
-    private const string UnusedName = "0-barnabas-export-check";
-
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(15);
 
     public ClusterSnapshot Snapshot { get; } = new();
@@ -47,7 +43,7 @@ internal sealed partial class ExportReader(ClusterClients cluster)
             });
         }
         // A key cannot be a variable, and the connector would publish the columns unmasked without it.
-        foreach (var (name, _) in Snapshot.Connectors.Where(pair => pair.Value.Secrets.Config.Keys.Any(SaltedKey().IsMatch)).ToList())
+        foreach (var (name, _) in Snapshot.Connectors.Where(pair => ConnectorSecrets.SaltedKeys(pair.Value.Secrets.Config.Keys).Count > 0).ToList())
         {
             Snapshot.Connectors.Remove(name);
             Snapshot.Errors.Add(Gap($"The connector {name} has a secret salt in the name of a column.mask.hash setting, so it cannot be exported."));
@@ -59,8 +55,9 @@ internal sealed partial class ExportReader(ClusterClients cluster)
     private async Task ReadSubjectsAsync()
     {
         await cluster.Registry.ReadAsync(await cluster.Registry.ListAsync(), Snapshot);
+        await cluster.Registry.ReadMaxIdsAsync(Snapshot);
         HasReadRegistry = true;
-        if (!await cluster.Registry.MayReadAsync(UnusedName))
+        if (!await cluster.Registry.MayReadAsync(HiddenTopics.UnusedName))
             Snapshot.Errors.Add(Gap("The registry's user may not read all subjects, so it may not see some."));
         foreach (var (name, subject) in Snapshot.Subjects.Where(pair => pair.Value.Unsupported.Count > 0))
         {
@@ -69,15 +66,10 @@ internal sealed partial class ExportReader(ClusterClients cluster)
         }
     }
 
-    // A listing omits forbidden topics without an error, but a request by name has one, even if the topic does not exist.
     private async Task FindHiddenTopicsAsync()
     {
-        var named = Snapshot
-            .Acls.Where(acl => acl is { ResourceType: ResourceType.Topic, ResourceName: not AclBinding.Wildcard })
-            .Select(acl => acl.ResourceName);
-        var described = await cluster.Admin.DescribeTopicsAsync([.. named.Append(UnusedName).Except(Snapshot.Topics.Keys)], cancellationToken: cluster.Stop);
-        var hidden = described.Where(pair => pair.Value.Error?.ErrorCode == ErrorCode.TopicAuthorizationFailed).Select(pair => pair.Key).ToList();
-        if (hidden.Contains(UnusedName))
+        var hidden = await HiddenTopics.FindAsync(cluster.Admin, Snapshot.Acls, Snapshot.Topics.Keys, cluster.Stop);
+        if (hidden.Contains(HiddenTopics.UnusedName))
             Snapshot.Errors.Add(Gap("The principal may not see all topics. It needs Describe on the topic *."));
         else
             Snapshot.Errors.AddRange(hidden.Select(name => Gap($"The principal may not see the topics that match the ACLs for {name}.")));
@@ -121,7 +113,4 @@ internal sealed partial class ExportReader(ClusterClients cluster)
 
     [GeneratedRegex(@"-(changelog|repartition|subscription-(registration|response)-topic|\d{10}-topic)\z")]
     private static partial Regex StreamsSuffix();
-
-    [GeneratedRegex(@"\Acolumn\.mask\.hash\..*\.with\.salt\.")]
-    private static partial Regex SaltedKey();
 }

@@ -49,12 +49,15 @@ internal sealed class ConnectResources(ConnectWorker worker, string address, Tim
     public async Task ReadOmittedAsync(Definitions wanted, ClusterSnapshot snapshot)
     {
         var created = wanted.Connectors.Where(pair => !snapshot.Connectors.ContainsKey(pair.Key));
-        var classes = created.Select(pair => pair.Value.Config[ConnectorDefinition.ClassKey].Value).ToHashSet();
+        var classes = created.Select(pair => ConnectorDefinition.AliasOf(pair.Value.Config[ConnectorDefinition.ClassKey].Value)).ToHashSet();
         if (classes.Count == 0)
             return;
         foreach (var name in (await ListAsync()).Except(wanted.Connectors.Keys))
         {
-            if (await FindAsync(["connectors", name, "config"]) is JsonObject config && classes.Contains($"{config[ConnectorDefinition.ClassKey]}"))
+            if (
+                await FindAsync(["connectors", name, "config"]) is JsonObject config
+                && classes.Contains(ConnectorDefinition.AliasOf($"{config[ConnectorDefinition.ClassKey]}"))
+            )
                 snapshot.OmittedConnectors[name] = await SecretsOfAsync(ConnectJson.ToConfig(config));
         }
     }

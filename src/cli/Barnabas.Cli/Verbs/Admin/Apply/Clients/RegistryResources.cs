@@ -70,6 +70,23 @@ internal sealed class RegistryResources(SchemaRegistryClient client, Cancellatio
         }
     }
 
+    /// <summary>Sets <see cref="StoredSchema.MaxId"/> in the version with the highest ID of each context.</summary>
+    public async Task ReadMaxIdsAsync(ClusterSnapshot snapshot)
+    {
+        var versions = snapshot
+            .Subjects.OrderBy(pair => pair.Key, StringComparer.Ordinal)
+            .SelectMany(pair => pair.Value.Versions, (pair, one) => (pair.Key, one));
+        foreach (var (name, last) in versions.GroupBy(use => StoredSubject.ContextOf(use.Key)).Select(context => context.MaxBy(use => use.one.Id)).ToList())
+        {
+            var (all, found) = (
+                snapshot.Subjects[name].Versions,
+                await FindAsync($"/schemas/ids/{last.Id}?fetchMaxId=true&subject={Uri.EscapeDataString(name)}")
+            );
+            if (Member(found, "maxId")?.GetInt32() is { } highest && highest > last.Id)
+                all[all.IndexOf(last)] = last with { MaxId = highest };
+        }
+    }
+
     /// <summary>Makes a change, or only tests its schema's compatibility. Returns the rejection, or null.</summary>
     public async Task<Problem?> SendAsync(RegistryChange change, bool validateOnly)
     {

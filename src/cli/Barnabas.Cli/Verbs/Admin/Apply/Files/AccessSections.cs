@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Barnabas.Cli.Verbs.Admin.Acls;
 using Barnabas.Protocol.Acls;
+using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Files;
 
@@ -87,7 +88,7 @@ internal static class AccessSections
 
     private static Located<double?> ReadRate(YamlValue value) =>
         value.IsDefault ? new(null, value.Place)
-        : double.TryParse(TopicSection.ExpandSize(value.Text), NumberStyles.Float, CultureInfo.InvariantCulture, out var rate)
+        : double.TryParse(TopicSettingParser.TryParse("bytes", value.Text) ?? value.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rate)
         && double.IsFinite(rate)
         && rate > 0
             ? new(rate, value.Place)

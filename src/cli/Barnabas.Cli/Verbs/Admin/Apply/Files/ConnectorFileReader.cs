@@ -69,7 +69,7 @@ internal static partial class ConnectorFileReader
                 ? connector.Config[typed].Place.Error($"Unknown key. Did you mean {ConnectorDefinition.ClassKey}?")
                 : connector.Place.Error($"The key {ConnectorDefinition.ClassKey} is missing.");
         }
-        if (connector.Config.Values.FirstOrDefault(value => SecretText.IsMasked(value.Value)) is { } masked)
+        if (connector.Config.FirstOrDefault(pair => SecretText.IsMasked(pair.Key + pair.Value.Value)).Value is { } masked)
             throw masked.Place.Error($"The value contains {SecretText.Mask} instead of a secret. Write a config provider variable, such as ${{env:NAME}}.");
         Definitions.Add(found.Connectors, name, connector);
     }

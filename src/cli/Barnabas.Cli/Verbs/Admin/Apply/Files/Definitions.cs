@@ -1,5 +1,6 @@
 using Barnabas.Protocol.Acls;
 using Barnabas.SchemaRegistry;
+using Barnabas.WebConsole.Connecting;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Files;
 
@@ -49,6 +50,13 @@ internal sealed class Definitions
 /// <summary>The origin of a value. The line starts at 1; it is 0, and the key is empty, for a whole file.</summary>
 internal sealed record Place(string File, int Line = 0, string Key = "")
 {
+    /// <summary>The key as it may be printed.</summary>
+    public string Key
+    {
+        get => ConnectorSecrets.MaskKey(field);
+        init;
+    } = Key;
+
     public DefinitionException Error(string message) => new(this, message);
 
     public override string ToString() => File + (Line > 0 ? $":{Line}" : "") + (Key.Length > 0 ? $": {Key}" : "");
@@ -100,7 +108,11 @@ internal sealed record SubjectDefinition(Place Place, Dictionary<string, Located
 }
 
 /// <summary>A schema. The registry assigns the version number and the ID if they are null. A deleted schema has both.</summary>
-internal sealed record VersionDefinition(Place Place, SchemaDefinition Schema, int? Version, int? Id, bool IsDeleted);
+internal sealed record VersionDefinition(Place Place, SchemaDefinition Schema, int? Version, int? Id, bool IsDeleted)
+{
+    /// <inheritdoc cref="Planning.StoredSchema.MaxId"/>
+    public int? MaxId { get; init; }
+}
 
 /// <summary>A connector. Its states are RUNNING, PAUSED or STOPPED; a null <see cref="State"/> leaves that of an existing connector unchanged.</summary>
 internal sealed record ConnectorDefinition(Place Place, Dictionary<string, Located<string>> Config, string? State, string InitialState) : Definition(Place)
@@ -111,4 +123,7 @@ internal sealed record ConnectorDefinition(Place Place, Dictionary<string, Locat
     public const string Stopped = "STOPPED";
 
     public Dictionary<string, string> Values => Config.ToDictionary(pair => pair.Key, pair => pair.Value.Value);
+
+    /// <summary>Returns the shortest alias of a connector class, by which its spellings can be compared.</summary>
+    public static string AliasOf(string? plugin) => (plugin ?? "").Trim().Split('.')[^1].Replace("Connector", "", StringComparison.Ordinal);
 }

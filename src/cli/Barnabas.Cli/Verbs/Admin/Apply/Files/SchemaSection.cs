@@ -1,12 +1,12 @@
 using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Files;
 
 /// <summary>Reads subjects and the settings of the registry.</summary>
 internal static class SchemaSection
 {
-    private static readonly string[] VersionKeys = ["file", "schema", "type", "references", "version", "id", "deleted"];
-    private static readonly string[] Levels = ["NONE", "BACKWARD", "FORWARD", "FULL", "BACKWARD_TRANSITIVE", "FORWARD_TRANSITIVE", "FULL_TRANSITIVE"];
+    private static readonly string[] VersionKeys = ["file", "schema", "type", "references", "version", "id", "maxId", "deleted"];
 
     public static SubjectDefinition ReadRegistry(YamlValue registry) => Read(registry.Allowing([.. SubjectDefinition.SettingKeys, "mode"]), []);
 
@@ -33,7 +33,7 @@ internal static class SchemaSection
     private static string ReadSetting(string key, YamlValue value) =>
         key switch
         {
-            SubjectDefinition.Compatibility => value.OneOf(Levels),
+            SubjectDefinition.Compatibility => value.OneOf([.. CompatibilityLevels.All]),
             "compatibilityPolicy" => value.OneOf("STRICT", "LENIENT"),
             "compatibilityGroup" => value.Name,
             _ => value.OneOf("true", "false"),
@@ -62,12 +62,17 @@ internal static class SchemaSection
         var isDeleted = version["deleted"]?.OneOf("true", "false") == "true";
         if (isDeleted && (version["version"] is null || version["id"] is null))
             throw version.Place.Error("A deleted version needs the keys version and id.");
+        if (version["maxId"] is { } highest && version["id"] is null)
+            throw highest.Place.Error("It needs the key id.");
         return new(
             (file ?? inline)!.Place,
             new(text, Enum.Parse<SchemaType>(type, ignoreCase: true)) { References = references },
             version["version"]?.ToInt(1).Value,
             version["id"]?.ToInt(0).Value,
             isDeleted
-        );
+        )
+        {
+            MaxId = version["maxId"]?.ToInt(0).Value,
+        };
     }
 }

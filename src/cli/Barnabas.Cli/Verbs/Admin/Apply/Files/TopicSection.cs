@@ -1,14 +1,13 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Metadata.Controller;
 using Barnabas.Operations.Probing;
+using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Files;
 
 /// <summary>Reads a topic. The brokers check the ranges of its settings, because these differ between versions.</summary>
-internal static partial class TopicSection
+internal static class TopicSection
 {
     public static TopicDefinition Read(string name, YamlValue topic)
     {
@@ -26,12 +25,6 @@ internal static partial class TopicSection
             (topic["config"]?.Members ?? []).ToDictionary(pair => pair.Key, pair => new Located<string?>(ReadSetting(pair.Key, pair.Value), pair.Value.Place))
         );
     }
-
-    /// <summary>Converts a size such as <c>10MiB</c> to bytes. Returns other text unchanged.</summary>
-    public static string ExpandSize(string text) =>
-        Size().Match(text) is { Success: true } size
-            ? $"{Int128.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) << (10 * (1 + "KMGT".IndexOf(size.Groups[2].Value, StringComparison.Ordinal)))}"
-            : text;
 
     private static string? ReadSetting(string name, YamlValue value)
     {
@@ -52,7 +45,7 @@ internal static partial class TopicSection
             text = $"{(long)duration.TotalMilliseconds}";
         try
         {
-            return ConfigValue.ToText(ConfigValue.Parse(name, isSize ? ExpandSize(text) : text, key.Type));
+            return ConfigValue.ToText(ConfigValue.Parse(name, isSize ? TopicSettingParser.TryParse(name, text) ?? text : text, key.Type));
         }
         catch (ConfigException error)
         {
@@ -66,7 +59,4 @@ internal static partial class TopicSection
             );
         }
     }
-
-    [GeneratedRegex(@"\A([0-9]{1,18}) ?([KMGT])iB\z")]
-    private static partial Regex Size();
 }

@@ -65,6 +65,10 @@ internal sealed record StoredSubject(Dictionary<string, string> Settings, string
 }
 
 /// <summary>A version of a subject. The ID is null if the registry has yet to assign it.</summary>
-internal sealed record StoredSchema(int Version, int? Id, SchemaDefinition Schema, bool IsDeleted = false);
+internal sealed record StoredSchema(int Version, int? Id, SchemaDefinition Schema, bool IsDeleted = false)
+{
+    /// <summary>The highest ID that the registry has assigned in this context, if no schema has it now. Records may still carry it.</summary>
+    public int? MaxId { get; init; }
+}
 
 internal sealed record StoredConnector(ConnectorSecrets Secrets, ConnectorState Status);

@@ -1,10 +1,12 @@
+using System.Text.RegularExpressions;
 using Barnabas.Cli.Verbs.Admin.Apply.Files;
+using Barnabas.Configuration.Validation;
 using Barnabas.WebConsole.Connecting;
 
 namespace Barnabas.Cli.Verbs.Admin.Apply.Planning;
 
 /// <summary>Plans the changes of connectors. As in Connect's REST API, a configuration is replaced as a whole.</summary>
-internal static class ConnectorPlanner
+internal static partial class ConnectorPlanner
 {
     private const string GroupKey = "consumer.override.group.id";
 
@@ -27,13 +29,24 @@ internal static class ConnectorPlanner
     // Offsets belong to a connector's name, so a renamed connector starts again, while the old one keeps running.
     private static IEnumerable<Difference> FindOriginals(ConfigureConnector change, ClusterSnapshot cluster) =>
         from other in cluster.OmittedConnectors
-        where ChangedKeys(other.Value, change.Secrets).TrueForAll(key => IsTuning(key) || IsSameSecret(other.Key, other.Value, change.Secrets, key))
+        where !ChangedKeys(other.Value, change.Secrets).Exists(key => Separates(key, other.Key, other.Value, change.Secrets))
         select new Difference("name", null, change.Name, change.Place)
         {
-            Risk = $"repeats the records of the connector {other.Key}, which has the same settings, keeps its offsets and is not deleted",
+            Risk = $"repeats the records of the connector {other.Key}, which has the same source and destination, keeps its offsets and is not deleted",
         };
 
-    private static bool IsTuning(string key) => key == "tasks.max" || key.StartsWith("errors.", StringComparison.Ordinal);
+    // Whether a changed setting proves that two connectors read or write different data.
+    private static bool Separates(string key, string name, ConnectorSecrets old, ConnectorSecrets wanted)
+    {
+        var (before, after) = (old.Config.GetValueOrDefault(key), wanted.Config.GetValueOrDefault(key));
+        if (key == ConnectorDefinition.ClassKey)
+            return ConnectorDefinition.AliasOf(before) != ConnectorDefinition.AliasOf(after);
+        if (!LocationKey().IsMatch(key) || AuxiliaryKey().IsMatch(key) || IsSameSecret(name, old, wanted, key))
+            return false;
+        // A missing list selects everything.
+        return !ListKey().IsMatch(key)
+            || (before is not null && after is not null && !ConfigValue.SplitList(before).Intersect(ConfigValue.SplitList(after)).Any());
+    }
 
     private static List<string> ChangedKeys(ConnectorSecrets old, ConnectorSecrets wanted) =>
         [.. wanted.Config.Keys.Union(old.Config.Keys).Where(key => key != "name" && old.Config.GetValueOrDefault(key) != wanted.Config.GetValueOrDefault(key))];
@@ -75,7 +88,7 @@ internal static class ConnectorPlanner
 
     private static Difference Compare(string key, ConfigureConnector change, StoredConnector? stored) =>
         new(
-            key,
+            ConnectorSecrets.MaskKey(key),
             stored?.Secrets.Config.GetValueOrDefault(key) is { } from ? stored.Secrets.MaskValue(key, from) : null,
             change.Secrets.Config.GetValueOrDefault(key) is { } to ? change.Secrets.MaskValue(key, to) : null,
             change.Definition.Config.GetValueOrDefault(key)?.Place ?? change.Place
@@ -88,4 +101,16 @@ internal static class ConnectorPlanner
         };
 
     private static string GroupOf(string name, ConnectorSecrets connector) => connector.Config.GetValueOrDefault(GroupKey) ?? $"connect-{name}";
+
+    [GeneratedRegex(
+        @"(^|[._])(topics?|tables?|collections?|schema|index|database|dbname|namespace|file|bucket|dir|directory|path|ur[il]s?|hosts?|hostname|port|servers"
+            + @"|query|parameters|alias|entity|replacement)(\.(names?|regex|prefix|pattern|format|map|whitelist|include\.list))*$"
+    )]
+    private static partial Regex LocationKey();
+
+    [GeneratedRegex(@"^(errors|signal|heartbeat|schema\.history|database\.history)\.|converter\.|ssl\.|oauth|proxy")]
+    private static partial Regex AuxiliaryKey();
+
+    [GeneratedRegex(@"(^topics|\.topics|names|list)$")]
+    private static partial Regex ListKey();
 }

@@ -46,16 +46,11 @@ internal sealed class SchemaHistory(ClusterSnapshot cluster)
     /// <exception cref="InvalidSchemaException">An earlier version is malformed.</exception>
     public string? FindIncompatibility(string subject, ParsedSchema schema, List<StoredSchema> earlier, string level, bool isLenient)
     {
-        if (level == "NONE")
-            return null;
-        foreach (var version in level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? earlier : [earlier[^1]])
+        foreach (var version in CompatibilityLevels.SelectVersions(level, earlier))
         {
             if (version.Schema.Type != schema.Type)
                 return $"The schema's type differs from that of version {version.Version}.";
-            var old = Parse(subject, version.Schema, validate: false);
-            var backward = level.StartsWith("FORWARD", StringComparison.Ordinal) ? [] : schema.CheckCanRead(old, isLenient);
-            var forward = level.StartsWith("BACKWARD", StringComparison.Ordinal) ? [] : old.CheckCanRead(schema, isLenient);
-            if (backward.Concat(forward).FirstOrDefault() is { } violation)
+            if (CompatibilityLevels.Compare(level, schema, Parse(subject, version.Schema, validate: false), isLenient).FirstOrDefault().Reason is { } violation)
                 return $"The schema is incompatible with version {version.Version} at the level {level}: {violation.Description}";
         }
         return null;

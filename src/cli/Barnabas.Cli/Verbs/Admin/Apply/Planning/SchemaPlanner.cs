@@ -184,6 +184,8 @@ internal sealed class SchemaPlanner(Plan plan, Definitions wanted, ClusterSnapsh
         };
         if (id is not null)
             (body["id"], body["version"]) = (id, version);
+        if (definition.MaxId is { } highest)
+            body["maxId"] = highest;
         if (isDeleted)
             body["deleted"] = true;
         return body;

@@ -21,7 +21,7 @@ internal static partial class SecretVariables
         var ranges =
             key == "name" ? []
             : IsMasked(value) || (secrets.IsSecret(key) && !isTemplate) ? SecretText.FindLiterals(value)
-            : SecretText.FindCredentials(value, isMessage: false);
+            : SecretText.FindPossibleCredentials(key, value);
         var (text, count, next) = (new StringBuilder(), 0, 0);
         foreach (var range in ranges)
         {
