@@ -76,6 +76,22 @@ public sealed class CorruptionTests : IDisposable
         Assert.Empty(Faults.Lost.List());
     }
 
+    /// <summary>The active segment starts at 40. The records of a closed one may be in remote storage, after which the log then continues.</summary>
+    [Theory]
+    [InlineData(45, 50)]
+    [InlineData(30, 30)]
+    public void The_only_copy_of_a_tiered_log_reuses_no_offset_that_cannot_have_been_uploaded(int firstLost, long end)
+    {
+        _manager.Shutdown();
+        if (firstLost < 40)
+            Disk.DeleteFile(PathOf(40));
+        Disk.SetLength(PathOf(firstLost / 20 * 20), firstLost % 20 * BatchBytes);
+
+        Start(config: StorageFixture.Small with { Tiering = new(LocalRetentionMs: -1, LocalRetentionBytes: -1, IsCopyDisabled: false) });
+
+        Assert.Equal((end, new LostOffsets(Partition, firstLost, 50)), (Log().LogEndOffset, Assert.Single(Faults.Lost.List())));
+    }
+
     // A partial batch in a closed segment takes the replica offline instead.
     public static MatrixTheoryData<int, bool> Losses() => new(Enumerable.Range(0, 50).Where(first => first >= 40 || first % 2 == 0), [true, false]);
 
@@ -422,11 +438,11 @@ public sealed class CorruptionTests : IDisposable
                 return data.Records.Length > Segments.BatchHeader.Size;
             });
 
-    private void Start(Redundancy redundancy = Redundancy.None)
+    private void Start(Redundancy redundancy = Redundancy.None, LogConfig? config = null)
     {
         _fixture.NewServices();
         _manager = _fixture.NewManager();
         _manager.AssignmentOf = _ => new ReplicaAssignment(StorageFixture.TopicId, redundancy);
-        _manager.Startup(isStray: static (_, id) => id != StorageFixture.TopicId);
+        _manager.Startup(_ => config, isStray: static (_, id) => id != StorageFixture.TopicId);
     }
 }

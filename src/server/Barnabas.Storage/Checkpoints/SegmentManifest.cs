@@ -102,6 +102,9 @@ internal sealed class SegmentManifest
         return _entries[at].LacksRecords || !mayBeCleaned && (segment.Size < _entries[at].Size || HasRecords(at + 1, nextAt));
     }
 
+    /// <summary>Whether a segment may have had a successor. A log gets a manifest when it closes its first segment.</summary>
+    public bool MayHaveBeenClosed(LogSegment segment) => segment.BaseOffset != (Exists ? _entries[^1].BaseOffset : 0);
+
     /// <summary>Returns the base offset of the first listed segment if segments with records preceded the given one, or else null.</summary>
     public long? FindStartBefore(LogSegment segment) => IndexOf(segment.BaseOffset) is > 0 and var at && HasRecords(0, at) ? _entries[0].BaseOffset : null;
 

@@ -154,7 +154,11 @@ internal sealed class DirectoryFlusher(LogServices services, LogDirectoryState d
             append.Log.Progress.OnRoundEnded(append, isDurable);
         bool hasNext;
         lock (_lock)
+        {
+            AddReceipts(appends);
             hasNext = _isRunning = _staged.Count > 0;
+        }
+
         // The next round begins before the waiters are served, because their continuations run on this thread.
         if (hasNext)
             QueueRound();
@@ -164,6 +168,16 @@ internal sealed class DirectoryFlusher(LogServices services, LogDirectoryState d
             if (append.Log != previous)
                 append.Log.OnRoundEnded();
             previous = append.Log;
+        }
+    }
+
+    private void AddReceipts(List<JournaledAppend> appends)
+    {
+        for (var i = 0; i < appends.Count; i++)
+        {
+            var (log, token, end) = appends[i];
+            if (i + 1 == appends.Count || appends[i + 1].Log != log)
+                _frame!.AddReceipt(token, Math.Min(end.Offset, log.Progress.FlushedOffset));
         }
     }
 

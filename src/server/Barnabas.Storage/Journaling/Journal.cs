@@ -162,7 +162,6 @@ internal sealed class Journal(LogServices services, LogDirectoryState directory)
                 file.Flush();
                 services.Disk.FlushDirectory(directory.Path);
                 (_halfBytes, _other) = (halfBytes, new(halfBytes));
-                // Only a complete file may be used, because replay derives the size of a half from its length.
                 (_file, file) = (file, null);
                 return true;
             }

@@ -10,8 +10,12 @@ namespace Barnabas.Storage.Journaling;
 /// <param name="Position">The position in the segment file.</param>
 internal readonly record struct JournalAddress(long Token, long BaseOffset, int Position);
 
-/// <summary>An append that was read from the journal, whose bytes are at <paramref name="JournalPosition"/>.</summary>
-internal readonly record struct JournalEntry(JournalAddress Address, long JournalPosition, int Length);
+/// <summary>An append that was read from the journal, whose bytes are at <paramref name="JournalPosition"/>, or a receipt, which has no bytes.</summary>
+internal readonly record struct JournalEntry(JournalAddress Address, long JournalPosition, int Length)
+{
+    /// <summary>The offset up to which a receipt shows its log to be durable; 0 for an append.</summary>
+    public long DurableOffset => Length == 0 ? Address.BaseOffset : 0;
+}
 
 /// <summary>
 /// The appends of one flush round, in the journal's format (docs/internals/durability.md). A frame fills whole blocks, so that a torn write cannot damage an
@@ -91,6 +95,9 @@ internal sealed class JournalFrame
         _length += EntryHeaderBytes + records.Length;
         return true;
     }
+
+    /// <summary>Records that a log is durable up to an offset, so that replay notices if an earlier frame is damaged. A full frame omits the receipt.</summary>
+    public void AddReceipt(long token, long durableOffset) => TryAdd(new(token, durableOffset, 0), []);
 
     /// <summary>Completes the frame and starts an empty one. The result is valid until the next entry is added.</summary>
     public ReadOnlySpan<byte> Take()

@@ -1,3 +1,5 @@
+using Barnabas.Storage.Segments;
+
 namespace Barnabas.Storage.Journaling;
 
 /// <summary>
@@ -20,24 +22,25 @@ internal sealed class JournalReplay(LogServices services) : IDisposable
     }
 
     /// <summary>Durably restores the journaled appends of a partition directory, and removes its markers.</summary>
-    /// <returns>Whether the directory has changed, so that its entries are outdated.</returns>
+    /// <returns>The offset up to which the log is known to have been durable, or null if it has no marker and its directory is unchanged.</returns>
     /// <exception cref="InvalidDataException">The journal of a marker is missing. Nothing was changed.</exception>
-    public bool Restore(string directory, IReadOnlyList<DiskEntry> entries)
+    public long? Restore(string directory, IReadOnlyList<DiskEntry> entries)
     {
         var disk = services.Disk;
         (long Token, StoredJournal Journal)[] markers = [.. JournalMarker.TokensIn(entries).Select(token => (token, JournalOf(directory, token)))];
         if (markers.Length == 0)
-            return false;
+            return null;
+        var durableOffset = markers.SelectMany(static marker => marker.Journal.Entries[marker.Token]).Max(static long? (entry) => entry.DurableOffset) ?? 0;
         foreach (var (token, journal) in markers)
         {
-            foreach (var segment in journal.Entries[token].GroupBy(static entry => entry.Address.BaseOffset))
-                RestoreSegment(journal.File, Path.Combine(directory, LogFileNames.ForOffset(segment.Key, LogFileNames.LogSuffix)), segment);
+            foreach (var segment in journal.Entries[token].Where(static entry => entry.Length > 0).GroupBy(static entry => entry.Address.BaseOffset))
+                RestoreSegment(journal.File, Path.Combine(directory, LogFileNames.ForOffset(segment.Key, LogFileNames.LogSuffix)), segment, durableOffset);
             Interlocked.Increment(ref journal.ReplayedLogs);
             JournalMarker.Delete(disk, directory, token);
         }
 
         disk.FlushDirectory(directory);
-        return true;
+        return durableOffset;
     }
 
     /// <summary>Deletes a directory's journals after the logs of all directories have been loaded, and allows a new one.</summary>
@@ -72,14 +75,10 @@ internal sealed class JournalReplay(LogServices services) : IDisposable
         var file = services.Disk.Open(path, DiskFileMode.OpenExisting);
         try
         {
-            var (entries, buffer, halfBytes) = (new List<JournalEntry>(), new byte[JournalFrame.MaxBytes], file.Length / 2);
-            // Each half is written from its start, so its first invalid frame follows all that are still needed.
-            for (var half = 0; half < 2; half++)
-            {
-                for (long? position = half * halfBytes; position < (half + 1) * halfBytes; )
-                    position = JournalFrame.Read(file, position.Value, buffer, entries);
-            }
-
+            var (entries, buffer, length) = (new List<JournalEntry>(), new byte[JournalFrame.MaxBytes], file.Length);
+            // An invalid frame may be damaged instead of torn, so the search continues after it. Frames of earlier passes repeat what the segments have.
+            for (var position = 0L; position < length; )
+                position = JournalFrame.Read(file, position, buffer, entries) ?? position + JournalFrame.BlockBytes;
             return new(directory, file, entries.ToLookup(static entry => entry.Address.Token));
         }
         catch
@@ -97,7 +96,7 @@ internal sealed class JournalReplay(LogServices services) : IDisposable
                 + $"To load the log without those records instead, delete {JournalMarker.PathOf(directory, token)} and restart."
         );
 
-    private void RestoreSegment(IDiskFile journal, string path, IEnumerable<JournalEntry> entries)
+    private void RestoreSegment(IDiskFile journal, string path, IEnumerable<JournalEntry> entries, long durableOffset)
     {
         if (!services.Disk.FileExists(path))
             return;
@@ -105,13 +104,13 @@ internal sealed class JournalReplay(LogServices services) : IDisposable
         var (length, buffer) = (segment.Length, Array.Empty<byte>());
         foreach (var entry in entries.OrderBy(static entry => entry.Address.Position))
         {
-            // The bytes before this entry were never flushed, so it was not acknowledged either.
-            if (entry.Address.Position > length)
-                break;
             if (buffer.Length < entry.Length)
                 buffer = new byte[entry.Length];
             var records = buffer.AsSpan(0, entry.Length);
             journal.Read(records, entry.JournalPosition);
+            // If the missing bytes were never durable, this entry was not acknowledged either. Otherwise, recovery finds the hole and treats it as corruption.
+            if (entry.Address.Position > length && new BatchHeader(records).BaseOffset > durableOffset)
+                break;
             segment.Write(records, entry.Address.Position);
             length = Math.Max(length, entry.Address.Position + (long)entry.Length);
         }

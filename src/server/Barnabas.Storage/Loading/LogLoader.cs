@@ -55,8 +55,14 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     {
         var id = OpenDirectory();
         var entries = _disk.List(directory);
-        if (_options.Replay?.Restore(directory, entries) == true)
+        if (_options.Replay?.Restore(directory, entries) is { } durableOffset)
+        {
             entries = _disk.List(directory);
+            // Unlike the recovery point, this offset cannot predate a truncation.
+            if (durableOffset > _options.DurableOffset)
+                _options = _options with { DurableOffset = durableOffset, IsEndKnown = true };
+        }
+
         TemporaryFiles.Resolve(_disk, directory, entries, config);
         ListSegments();
         var hadSegments = _segments.Count > 0;
@@ -69,7 +75,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         MarkLostSegments();
         _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
         var markers = new LostMarkers(services, partition, config, _segments, _producers.Snapshots, _manifest);
-        var recovery = new LogRecovery(services, directory, partition, config, _options, _segments, markers);
+        var recovery = new LogRecovery(services, directory, partition, config, _options, _segments, markers, _manifest);
         var end = DropSegmentsBeforeStart(Recover(recovery));
         if (_segments.Count == 0)
             AddEmptySegment(_options.LogStartOffset);

@@ -1,5 +1,6 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
+using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Segments;
 
@@ -22,7 +23,8 @@ internal sealed class LogRecovery(
     LogConfig config,
     LogOpenOptions options,
     List<LogSegment> segments,
-    LostMarkers markers
+    LostMarkers markers,
+    SegmentManifest manifest
 )
 {
     private const string Refetching = "Truncating the log there; the rest will be fetched from the leader.";
@@ -190,8 +192,9 @@ internal sealed class LogRecovery(
         segment.LacksRecords = false;
         Append(segment, replacement);
         var next = replacement.Length > 0 ? segment.ReadNextOffset() : end;
-        // In a tiered log, an empty batch would hide the records that remote storage still has.
-        return isCorrupt && IsOnlyCopy && config.Tiering is null ? KeepLostOffsets(segment, next, epochs.LatestEpoch ?? -1) : next;
+        // An empty batch would hide the records that remote storage still has. Only closed segments are uploaded.
+        var mayBeUploaded = config.Tiering is not null && manifest.MayHaveBeenClosed(segment);
+        return isCorrupt && IsOnlyCopy && !mayBeUploaded ? KeepLostOffsets(segment, next, epochs.LatestEpoch ?? -1) : next;
     }
 
     /// <summary>Covers the lost end of the log with an empty batch. A group that has committed those offsets would skip new records that reuse them.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.Protocol;
+using Barnabas.Storage.Loading;
 using Barnabas.Storage.Tests.Support;
 using static Barnabas.Storage.Tests.Journaling.JournalFixture;
 
@@ -49,6 +50,51 @@ public sealed class JournalTests : IDisposable
 
         Assert.Equal(["first", "second", "third"], Values(_fixture.Start().Log()));
         Assert.Empty(_fixture.Journals);
+        Assert.Empty(_fixture.Logger.Warnings);
+    }
+
+    [Fact]
+    public async Task A_damaged_frame_keeps_the_only_copy_offline_until_an_operator_drops_just_its_records()
+    {
+        var log = await _fixture.WarmAsync();
+        var flushedBytes = log.SizeInBytes;
+        foreach (var value in (string[])["third", "damaged", "fifth", "sixth"])
+            await WriteAsync(log, value);
+        LosePowerAndDamageFrame(flushedBytes);
+
+        var error = Assert.Throws<KafkaStorageException>(() => _fixture.Start().Log());
+        Assert.Contains("the batch at offset 3 is damaged or missing", error.Message, StringComparison.Ordinal);
+
+        _fixture.Manager.Shutdown();
+        _fixture.Disk.WriteAtomically($"{log.Directory}/skip-corrupt-batches", "");
+        Assert.Equal(["first", "second", "third", "fifth", "sixth"], Values(_fixture.Start().Log()));
+    }
+
+    [Fact]
+    public async Task A_damaged_frame_with_the_end_of_a_log_is_reported_and_costs_other_logs_nothing()
+    {
+        var (log, other) = (await _fixture.WarmAsync(), await _fixture.WarmAsync(1));
+        var (flushedBytes, otherBytes) = (log.SizeInBytes, other.SizeInBytes);
+        await WriteAsync(log, "damaged");
+        await WriteAsync(other, "third");
+        LosePowerAndDamageFrame(flushedBytes);
+        _fixture.Disk.SetLength($"{other.Directory}/{Path.GetFileName(Segment)}", otherBytes);
+
+        Assert.Equal(["first", "second", "third"], Values(_fixture.Start().Log(1)));
+        Assert.Equal(3, _fixture.Log().LogEndOffset);
+        Assert.Equal("2 3\n", _fixture.Disk.ReadAllText($"{log.Directory}/{LostRecords.FileName}"));
+    }
+
+    [Fact]
+    public async Task A_damaged_frame_is_harmless_if_the_segment_has_its_records()
+    {
+        var log = await _fixture.WarmAsync();
+        await WriteAsync(log, "damaged");
+        await WriteAsync(log, "fourth");
+        _fixture.Kill(losesPower: false);
+        DamageFrame();
+
+        Assert.Equal(["first", "second", "damaged", "fourth"], Values(_fixture.Start().Log()));
         Assert.Empty(_fixture.Logger.Warnings);
     }
 
@@ -307,6 +353,15 @@ public sealed class JournalTests : IDisposable
 
         return fixture;
     }
+
+    private void LosePowerAndDamageFrame(long flushedBytes)
+    {
+        _fixture.Kill(losesPower: true);
+        _fixture.Disk.SetLength(Segment, flushedBytes);
+        DamageFrame();
+    }
+
+    private void DamageFrame() => _fixture.Disk.FlipBit(JournalPath, _fixture.Disk.ReadAllBytes(JournalPath).AsSpan().IndexOf("damaged"u8));
 
     private string[] Markers() => _fixture.Markers(StorageFixture.LogDir + "/t-0");
 }
