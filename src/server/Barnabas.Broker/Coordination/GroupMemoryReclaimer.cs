@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Coordination;
 
-/// <summary>Expires idle groups while the coordinators' memory is short. Runs when the state grows, and periodically, as groups become idle.</summary>
+/// <summary>Removes groups without members and offsets while the coordinators' memory is short. Runs when the state grows, and periodically.</summary>
 internal sealed class GroupMemoryReclaimer(GroupCoordinatorService groups, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private readonly Signal _memoryShort = new(time);

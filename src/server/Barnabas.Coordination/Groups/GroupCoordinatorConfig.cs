@@ -25,7 +25,7 @@ public sealed record GroupCoordinatorConfig
     /// <summary>offsets.retention.minutes, in milliseconds.</summary>
     public required long OffsetsRetentionMs { get; init; }
 
-    /// <summary>Whether offsets outlive <see cref="OffsetsRetentionMs"/> until memory is short. True if offsets.retention.minutes is not set.</summary>
+    /// <summary>Whether the offsets of existing topics outlive <see cref="OffsetsRetentionMs"/>. True if offsets.retention.minutes is not set.</summary>
     internal bool KeepsIdleOffsets { get; init; }
 
     /// <summary>offsets.retention.check.interval.ms.</summary>

@@ -134,11 +134,11 @@ internal static partial class GroupCoordinatorLogMessages
     [LoggerMessage(
         128,
         LogLevel.Warning,
-        "Groups, offsets and transactions use {UsedBytes} of {LimitBytes} bytes of memory. Expiring the offsets that have been unused since {Cutoff:u} "
-            + "(docs/operate.md#group-state)."
+        "Groups, offsets and transactions use {UsedBytes} of {LimitBytes} bytes of memory. New groups are rejected at that limit. Delete unused groups, "
+            + "set offsets.retention.minutes, or raise barnabas.coordinator.state.max.bytes (docs/operate.md#group-state)."
     )]
-    public static partial void ExpiringIdleOffsets(this ILogger logger, long usedBytes, long limitBytes, DateTimeOffset cutoff);
+    public static partial void MemoryShort(this ILogger logger, long usedBytes, long limitBytes);
 
-    [LoggerMessage(129, LogLevel.Warning, "Failed to expire idle offsets. They are retained until the next check.")]
-    public static partial void IdleOffsetsKept(this ILogger logger, Exception exception);
+    [LoggerMessage(129, LogLevel.Warning, "Failed to remove the groups without members and offsets. They are retained until the next check.")]
+    public static partial void EmptyGroupsKept(this ILogger logger, Exception exception);
 }

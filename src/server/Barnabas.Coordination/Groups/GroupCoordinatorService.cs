@@ -1,8 +1,6 @@
-using Barnabas.Coordination.Groups.Offsets;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Coordination.Groups;
@@ -79,25 +77,14 @@ public sealed class GroupCoordinatorService(
     /// <summary>Copies the groups of each shard. The task of a shard that is not loaded fails with a <see cref="KafkaException"/>.</summary>
     internal IReadOnlyList<Task<List<GroupSummary>>> SummarizeShards(int maxOffsets) => Runtime.ReadAllAsync(shard => GroupSummary.Of(shard, maxOffsets));
 
-    /// <summary>Expires the longest-idle offsets of all shards until the node's coordinators have enough free memory, or none may expire.</summary>
+    /// <summary>If memory is short, removes the groups that have nothing to lose, and warns if that is not enough. No offset expires early.</summary>
     internal async Task ReclaimMemoryAsync()
     {
         if (Budget.ExcessBytes <= 0)
             return;
-        var idle = new List<IdleState>();
-        foreach (var listing in Runtime.ReadAllAsync(shard => shard.ListIdleState()))
-        {
-            // A shard that is loading or cannot write takes part in a later round.
-            await listing.Ended();
-            if (listing.IsCompletedSuccessfully)
-                idle.AddRange(await listing);
-        }
-
-        if (IdleState.FindCutoffMs(idle, Budget.ExcessBytes) is not { } cutoffMs)
-            return;
-        if (cutoffMs != IdleState.WithoutOffsets)
-            Logger.ExpiringIdleOffsets(Budget.Node.UsedBytes, Budget.Node.LimitBytes, DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, cutoffMs)));
-        await ChangeAllAsync(shard => shard.CleanUp(cutoffMs).Answering(true), e => Logger.IdleOffsetsKept(e));
+        await ChangeAllAsync(shard => shard.CleanUp().Answering(true), e => Logger.EmptyGroupsKept(e));
+        if (Budget.ExcessBytes > 0)
+            Logger.MemoryShort(Budget.Node.UsedBytes, Budget.Node.LimitBytes);
     }
 
     /// <inheritdoc/>

@@ -133,11 +133,10 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
         _isLoaded = true;
         Groups.OnLoaded();
         Classic.OnLoaded();
-        // No record stores when a group became empty. Unless a retention period must be honored, a load does not make abandoned groups look recently used.
-        var lastLeaveMs = _config.KeepsIdleOffsets ? 0 : _context.NowMs;
-        Consumer.OnLoaded(lastLeaveMs);
+        // No record stores when a group became empty.
+        Consumer.OnLoaded(lastLeaveMs: _context.NowMs);
         Share.OnLoaded();
-        Streams.OnLoaded(lastLeaveMs);
+        Streams.OnLoaded(lastLeaveMs: _context.NowMs);
         ScheduleCleanUp();
         ScheduleAddedPartitions(delayMs: 0);
     }
@@ -171,16 +170,13 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
     /// <inheritdoc cref="OffsetManager.OnPartitionsAdded"/>
     internal CoordinatorResult<bool> OnPartitionsAdded(IReadOnlyList<GrownTopic> topics) => new(Offsets.OnPartitionsAdded(topics), true) { IsAtomic = false };
 
-    internal List<IdleState> ListIdleState() => [.. Groups.All.Where(group => group.ShouldExpire).SelectMany(Offsets.ListIdleState)];
-
     /// <summary>Removes expired offsets, and groups that have neither members nor offsets.</summary>
-    /// <param name="cutoffMs">The time up to which <see cref="IdleState"/> expires.</param>
-    internal CoordinatorResult CleanUp(long cutoffMs)
+    internal CoordinatorResult CleanUp()
     {
         var records = new List<CoordinatorRecord>();
         foreach (var group in Groups.All)
         {
-            if (group.ShouldExpire && Offsets.CleanUpExpired(group, cutoffMs, records) && group.IsEmpty)
+            if (group.ShouldExpire && Offsets.CleanUpExpired(group, records) && group.IsEmpty)
                 AddGroupTombstones(group, records);
         }
 
@@ -197,7 +193,7 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
     private void ScheduleCleanUp() => _context.Timer.Schedule(CleanUpKey, _config.OffsetsRetentionCheckIntervalMs, () =>
         {
             ScheduleCleanUp();
-            return CleanUp(IdleState.WithoutOffsets);
+            return CleanUp();
         });
 
     private void ScheduleAddedPartitions(long delayMs) => _context.Timer.Schedule(AddedPartitionsKey, delayMs, () =>

@@ -33,7 +33,7 @@ internal sealed class StateBudget(long limitBytes)
 
     public long UsedBytes => Volatile.Read(ref _usedBytes);
 
-    /// <summary>The use above three quarters of the limit. Idle state expires from there, so that it is gone before a request is rejected.</summary>
+    /// <summary>The use above three quarters of the limit. From there, empty groups are removed early, and the operator is warned.</summary>
     public long ExcessBytes => UsedBytes - (LimitBytes / 4 * 3);
 
     public void Add(long bytes)

@@ -145,32 +145,24 @@ public sealed class LongRunningGroupTests : IDisposable
     [Theory]
     [InlineData(GroupType.Consumer)]
     [InlineData(GroupType.Streams)]
-    public void Kept_offsets_can_be_reclaimed_only_after_the_retention_period_which_a_load_does_not_restart(GroupType type)
+    public void Kept_offsets_outlive_the_retention_period_and_a_load(GroupType type)
     {
         _config = _config with { KeepsIdleOffsets = true };
         _coordinator.Reload();
         CommitLongAgo(type);
-        Assert.Empty(_coordinator.Shard.ListIdleState());
         Heartbeat(type, -1);
-        _coordinator.Advance(23 * HourMs);
-        Assert.Empty(_coordinator.Shard.ListIdleState());
-        _coordinator.Advance(HourMs);
+        _coordinator.Advance(25 * HourMs);
         _coordinator.Reload();
+        _coordinator.Write(shard => shard.CleanUp().Answering(true));
         Assert.True(HasOffset());
-
-        var idle = Assert.Single(_coordinator.Shard.ListIdleState());
-        _coordinator.Write(shard => shard.CleanUp(idle.SinceMs).Answering(true));
-        Assert.Equal(0, _coordinator.UsedBytes);
     }
 
     [Fact]
     public void A_group_without_members_and_offsets_can_be_reclaimed_at_once()
     {
         Heartbeat(GroupType.Consumer, 0);
-        Assert.Empty(_coordinator.Shard.ListIdleState());
         Heartbeat(GroupType.Consumer, -1);
-        var idle = Assert.Single(_coordinator.Shard.ListIdleState());
-        _coordinator.Write(shard => shard.CleanUp(idle.SinceMs).Answering(true));
+        _coordinator.Write(shard => shard.CleanUp().Answering(true));
         Assert.Equal(0, _coordinator.UsedBytes);
     }
 

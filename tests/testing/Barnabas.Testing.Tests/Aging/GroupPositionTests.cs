@@ -84,20 +84,29 @@ public sealed class GroupPositionTests
     }
 
     [Fact]
-    public void Abandoned_groups_make_room_for_new_ones_in_the_order_of_their_last_use()
+    public void A_coordinator_that_is_short_of_memory_rejects_new_groups_and_keeps_the_offsets_of_old_ones()
     {
         var scenario = Create(1, "barnabas.coordinator.state.max.bytes=1048576", "offsets.topic.num.partitions=5");
         // The limit holds about 25 of these groups. One appears each day.
         var names = Enumerable.Range(10, 40).Select(number => $"{number}".PadRight(10_000, 'g')).ToList();
+        List<string> accepted = [];
         foreach (var name in names)
         {
-            Commit(scenario, name);
+            scenario.Await(
+                scenario.StartAdmin(async admin =>
+                {
+                    var outcome = (await admin.AlterGroupOffsetsAsync(name, new Dictionary<TopicPartition, OffsetAndMetadata> { [First] = new(0) }))[First];
+                    if (outcome.IsSuccess)
+                        accepted.Add(name);
+                    else
+                        Assert.Equal(ErrorCode.PolicyViolation, outcome.Error!.ErrorCode);
+                })
+            );
             scenario.World.SkippedTime += TimeSpan.FromDays(1);
         }
 
-        var kept = ListGroups(scenario);
-        Assert.InRange(kept.Count, 15, 22);
-        Assert.Equal(names[^kept.Count..], kept);
+        Assert.InRange(accepted.Count, 20, 30);
+        Assert.Equal(names[..accepted.Count], ListGroups(scenario));
     }
 
     private static ReplicationScenario Create(int nodes, params string[] properties)

@@ -18,5 +18,5 @@ internal sealed class OffsetExpiration
         offset.ExpireTimestampMs is { } expireMs ? nowMs >= expireMs : nowMs - IdleSinceMs(offset) >= retentionMs;
 
     /// <summary>The start of the offset's retention period, in Unix epoch milliseconds.</summary>
-    public long IdleSinceMs(OffsetAndMetadata offset) => Math.Max(_sinceMs, offset.CommitTimestampMs);
+    private long IdleSinceMs(OffsetAndMetadata offset) => Math.Max(_sinceMs, offset.CommitTimestampMs);
 }

@@ -60,10 +60,9 @@ internal sealed partial class OffsetManager
 
     /// <summary>Adds tombstones for the expired offsets of a group.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="cutoffMs">With <see cref="GroupCoordinatorConfig.KeepsIdleOffsets"/>, the offsets of a topic used after this time are kept.</param>
     /// <param name="records">Receives the tombstones.</param>
     /// <returns>True if the group has no remaining offsets or open transactions.</returns>
-    public bool CleanUpExpired(Group group, long cutoffMs, List<CoordinatorRecord> records)
+    public bool CleanUpExpired(Group group, List<CoordinatorRecord> records)
     {
         if (_offsets.TopicsOf(group.GroupId) is not { } topics)
             return !HasOpenTransactions(group.GroupId);
@@ -73,7 +72,7 @@ internal sealed partial class OffsetManager
         foreach (var (topic, partitions) in topics)
         {
             var isSubscribed = group.IsSubscribedToTopic(topic);
-            var isKept = expiration is not null && KeepsIdleOffsetsOf(topic) && partitions.Values.Max(expiration.IdleSinceMs) > cutoffMs;
+            var isKept = KeepsIdleOffsetsOf(topic);
             foreach (var (partition, offset) in partitions)
             {
                 var mayExpire = !isSubscribed && (!isKept || offset.ExpireTimestampMs is not null);
@@ -87,30 +86,6 @@ internal sealed partial class OffsetManager
 
         groups.Counters.CountOffsetExpirations(records.Count - before);
         return allExpired && !HasOpenTransactions(group.GroupId);
-    }
-
-    /// <summary>Lists the state of a group that <see cref="CleanUpExpired"/> can release with a later cutoff.</summary>
-    public IEnumerable<IdleState> ListIdleState(Group group)
-    {
-        if (_offsets.TopicsOf(group.GroupId) is not { } committed)
-        {
-            if (group.IsEmpty && !HasOpenTransactions(group.GroupId))
-                yield return new(IdleState.WithoutOffsets, group.Memory.Bytes);
-            yield break;
-        }
-
-        if (!config.KeepsIdleOffsets || group.OffsetExpiration is not { } expiration)
-            yield break;
-        var groupShareBytes = group.IsEmpty ? (group.Memory.Bytes + OffsetStore.SizeOfLevel(group.GroupId)) / committed.Count : 0;
-        foreach (var (topic, partitions) in committed)
-        {
-            var sinceMs = partitions.Values.Max(expiration.IdleSinceMs);
-            if (context.NowMs - sinceMs >= config.OffsetsRetentionMs && !group.IsSubscribedToTopic(topic))
-                yield return new(
-                    sinceMs,
-                    groupShareBytes + OffsetStore.SizeOfLevel(topic) + partitions.Values.Sum(one => OffsetStore.SizeOfOffset(one.Metadata))
-                );
-        }
     }
 
     private bool KeepsIdleOffsetsOf(string topic) => config.KeepsIdleOffsets && topics().TryGet(topic, out _);
