@@ -19,6 +19,7 @@ namespace Barnabas.Metadata;
 public sealed class MetadataNode : IAsyncDisposable
 {
     private readonly bool _isAlone;
+    private readonly TaskCompletionSource _stopRequested = new();
 
     private MetadataNode(RaftDriver raft, QuorumController? controller, MetadataLoader loader, bool isAlone)
     {
@@ -155,12 +156,15 @@ public sealed class MetadataNode : IAsyncDisposable
         return VoterSet.Of(config.QuorumVoters.Select(v => new Voter(new ReplicaKey(v.Id, Uuid.Zero), [new VoterEndpoint(listener, v.Host, v.Port)], 0, 0)));
     }
 
+    /// <summary>Completes <see cref="Failed"/>, because the node must not use this metadata any longer.</summary>
+    public void Fail(Exception reason) => _stopRequested.TrySetException(reason);
+
     private async Task<Exception> FirstFailureAsync()
     {
-        List<Task> parts = [Raft.Completion, Loader.Completion];
+        List<Task> parts = [Raft.Completion, Loader.Completion, _stopRequested.Task];
         if (Controller is not null)
             parts.Add(Controller.Completion);
-        while (parts.Count > 0)
+        while (true)
         {
             var ended = await Task.WhenAny(parts);
             if (ended.Exception is { } failure)
@@ -171,7 +175,5 @@ public sealed class MetadataNode : IAsyncDisposable
             }
             parts.Remove(ended);
         }
-        // All components shut down normally, so this task never completes.
-        return await new TaskCompletionSource<Exception>().Task;
     }
 }

@@ -183,7 +183,7 @@ internal static class NodeRunner
         var environment = new NodeEnvironment(transport, disk.Disk, context.Time, random, loggers, status)
         {
             AwaitingPeers = service.NotifySoon,
-            RecordDirectory = context.LogDirectory,
+            RecordDirectories = StateDirectory.OfProcess.FindRecordDirectories(config, context.LogDirectory, context.Home),
             ConfigFile = configFile,
             Network = LocalNetwork.OfProcess,
         };

@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Validation;
 using Barnabas.Server.Installing;
 using Barnabas.Storage;
@@ -25,7 +26,19 @@ internal sealed record StateDirectory(string? Root, string OldRoot)
     public static StateDirectory OfProcess => LocalNetwork.OfProcess.IsImage ? OfImage : new(FindRoot(), Temporary);
 
     /// <summary>Whether a full path is inside the directory.</summary>
-    public bool Contains(string path) => Root is not null && path.StartsWith(Root + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+    public bool Contains(string path) => Root is not null && IsBelow(Root, path);
+
+    /// <summary>
+    /// Returns the directories in which a node records that it was formatted. The default log directory changes with the installation or the working
+    /// directory, so this directory gets a copy if the data outlives them. Data that is temporary, or in this directory, is on no disk of its own.
+    /// </summary>
+    public string[] FindRecordDirectories(BrokerConfig config, string logDirectory, string home)
+    {
+        var (data, logs) = (Path.GetFullPath(config.MetadataLogDir), Path.GetFullPath(logDirectory));
+        var parent = Array.Find([Path.GetFullPath(home), Environment.CurrentDirectory], directory => Path.Combine(directory, "logs") == logs);
+        var needsCopy = parent is not null && !IsBelow(parent, data) && !Contains(data) && TemporaryDirectories.Describe(config) is null;
+        return needsCopy && Root is not null && Root != OldRoot ? [logs, Root] : [logs];
+    }
 
     /// <summary>Like <see cref="Expand"/>, for a node's file. A node without log directories also uses this directory.</summary>
     public Dictionary<string, string> ExpandNode(IReadOnlyDictionary<string, string> properties) =>
@@ -62,6 +75,8 @@ internal sealed record StateDirectory(string? Root, string OldRoot)
         var home = Environment.GetFolderPath(folder, Environment.SpecialFolderOption.DoNotVerify);
         return Path.IsPathFullyQualified(home) ? Path.GetFullPath(Path.Combine(home, below)) : null;
     }
+
+    private static bool IsBelow(string directory, string path) => path.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     private static bool HasData(string path) =>
         Directory.Exists(path) ? Directory.EnumerateFileSystemEntries(path).Any() : new FileInfo(path) is { Exists: true, Length: > 0 };

@@ -122,6 +122,32 @@ public sealed class DefaultReplicationTests
         Assert.Equal((2, 2), (OverrideOf(harness, "t"), OverrideOf(harness, "new")));
     }
 
+    [Theory]
+    [InlineData(9, 3)]
+    [InlineData(11, 1)]
+    public void A_topic_with_the_default_factor_gains_replicas_on_the_brokers_that_join_within_ten_minutes(int minutes, int factor)
+    {
+        var harness = new ControllerHarness();
+        harness.StartBrokers(1);
+        harness.Create("default");
+        harness.Create("explicit", replicationFactor: 1);
+        harness.Create("reassigned");
+        Reassign(harness, "reassigned", 0, 1);
+        harness.Advance(TimeSpan.FromMinutes(minutes));
+
+        harness.Heartbeat(1);
+        foreach (var id in (int[])[2, 3, 4])
+        {
+            harness.StartBrokers(id);
+            harness.Heartbeat(id);
+        }
+
+        Assert.Equal(
+            [factor, 1, 1],
+            ((string[])["default", "explicit", "reassigned"]).Select(name => harness.Image.Topics.FindPartition(name, 0)!.Replicas.Length)
+        );
+    }
+
     private static ControllerHarness ThreeBrokers(Dictionary<string, string>? properties = null, short elr = 1)
     {
         var harness = new ControllerHarness(properties, elr);

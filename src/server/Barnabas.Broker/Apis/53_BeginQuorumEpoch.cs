@@ -4,15 +4,12 @@ using Barnabas.Broker.Requests;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Raft.Driver;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Apis;
 
-internal sealed class BeginQuorumEpochApi(RaftDriver quorum, BrokerIdentity identity, ILogger logger)
+internal sealed class BeginQuorumEpochApi(RaftDriver quorum, BrokerIdentity identity, SecondClusterGuard guard)
     : QuorumApi<BeginQuorumEpochRequest, BeginQuorumEpochResponse>(ApiKey.BeginQuorumEpoch)
 {
-    private int _isReported;
-
     protected override Task<BeginQuorumEpochResponse> HandleQuorumRequestAsync(BeginQuorumEpochRequest request, string? listenerName)
     {
         // A voter directory id shows that this node was once added to the sender's quorum. A mistyped static voter has none.
@@ -21,9 +18,8 @@ internal sealed class BeginQuorumEpochApi(RaftDriver quorum, BrokerIdentity iden
             && other != identity.ClusterId
             && request.VoterId == identity.NodeId
             && epoch.VoterDirectoryId != Uuid.Zero
-            && Interlocked.Exchange(ref _isReported, 1) == 0
         )
-            FormationLogMessages.VoterOfOtherCluster(logger, epoch.LeaderId, other, identity.ClusterId);
+            guard.OnClaimed(epoch.LeaderId, other, isOnlyVoter: quorum.Describe().VoterNodes.Voters.Count == 1);
         return quorum.BeginEpochAsync(request, listenerName);
     }
 

@@ -10,52 +10,54 @@ namespace Barnabas.Broker.Formation;
 
 /// <summary>
 /// A file outside the log directories which records that a node was formatted. A node that has one can join a cluster, but never creates one: its directories
-/// may be empty only because a disk is not mounted, or because <c>log.dirs</c> is mistyped. Immutable.
+/// may be empty only because a disk is not mounted, or because <c>log.dirs</c> is mistyped. The file can have copies in several directories. Immutable.
 /// </summary>
 internal sealed class FormatRecord
 {
     private const string Prefix = ".log-dirs-";
 
     private readonly NodeEnvironment _environment;
-    private readonly string _directory;
+    private readonly List<string> _directories;
     private readonly string _metadataDirectory;
     private readonly string _nodeId;
-    private readonly string _path;
+    private readonly List<string> _paths;
 
-    private FormatRecord(BrokerConfig config, NodeEnvironment environment, string directory)
+    private FormatRecord(BrokerConfig config, NodeEnvironment environment, IEnumerable<string> directories)
     {
-        (_environment, _directory) = (environment, Path.GetFullPath(directory));
+        (_environment, _directories) = (environment, [.. directories.Select(Path.GetFullPath)]);
         _metadataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(config.MetadataLogDir));
         _nodeId = config.NodeId.ToString(CultureInfo.InvariantCulture);
 
         // Several nodes can keep their records in one directory.
         var hash = _metadataDirectory.Aggregate(0u, (sum, letter) => BitOperations.Crc32C(sum, (ushort)letter));
-        _path = Path.Combine(_directory, Prefix + hash.ToString("x8", CultureInfo.InvariantCulture));
+        _paths = _directories.ConvertAll(directory => Path.Combine(directory, Prefix + hash.ToString("x8", CultureInfo.InvariantCulture)));
     }
 
     private IDisk Disk => _environment.Disk;
 
-    /// <summary>Returns null for a node that does not format automatically, or that has no directory for records, as in a test process.</summary>
+    /// <summary>Returns null for a node that does not format automatically.</summary>
     public static FormatRecord? Of(BrokerConfig config, NodeEnvironment environment) =>
         config.FormatsEmptyDirectories
-        && (config.GetOptionalString("barnabas.membership.dir") is { Length: > 0 } configured ? configured : environment.RecordDirectory) is { } directory
-            ? new(config, environment, directory)
+            ? new(config, environment, config.GetOptionalString("barnabas.membership.dir") is { Length: > 0 } one ? [one] : environment.RecordDirectories)
             : null;
 
     /// <summary>Writes the record if it has changed. A failure is only logged, because a node must be able to start on a full or read-only disk.</summary>
     public void Save(string clusterId, ILogger logger)
     {
         var text = $"cluster.id={clusterId}\nnode.id={_nodeId}\nlog.dirs={Escape(_metadataDirectory)}\nconfig.file={Escape(_environment.ConfigFile ?? "")}\n";
-        try
+        foreach (var (directory, path) in _directories.Zip(_paths))
         {
-            if (Disk.FileExists(_path) && Disk.ReadAllText(_path) == text)
-                return;
-            Disk.CreateDurableDirectory(_directory);
-            Disk.WriteAtomically(_path, text);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            FormationLogMessages.RecordNotStored(logger, _path, error.Message.TrimEnd('.'));
+            try
+            {
+                if (Disk.FileExists(path) && Disk.ReadAllText(path) == text)
+                    continue;
+                Disk.CreateDurableDirectory(directory);
+                Disk.WriteAtomically(path, text);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                FormationLogMessages.RecordNotStored(logger, path, error.Message.TrimEnd('.'));
+            }
         }
 
         static string Escape(string path) => path.Replace(@"\", @"\\", StringComparison.Ordinal);
@@ -65,13 +67,13 @@ internal sealed class FormatRecord
     /// <exception cref="ConfigException">The node was formatted before.</exception>
     public void ThrowIfFormatted()
     {
-        if (Disk.FileExists(_path))
+        if (_paths.FindAll(Disk.FileExists) is [var path, ..] own)
         {
-            var cluster = Read(_path).GetValueOrDefault("cluster.id") is { } id ? $"cluster {id}" : "a cluster";
+            var cluster = Read(path).GetValueOrDefault("cluster.id") is { } id ? $"cluster {id}" : "a cluster";
             throw Refusal(
                 $"it held the data of {cluster} at the node's last start. If its disk is not mounted, mount it. If the cluster has other controllers, list "
                     + "them in controller.quorum.bootstrap.servers. If the data is lost, restore it (docs/recovery.md)",
-                [_path, .. FindOtherDirectories().Select(other => other.Record)]
+                [.. own, .. FindOtherDirectories().Select(other => other.Record)]
             );
         }
         if (FindOtherDirectories() is [var first, ..] others)
@@ -80,13 +82,14 @@ internal sealed class FormatRecord
 
     /// <summary>Finds the directories that this node's properties file named at earlier starts, and that still have data.</summary>
     private List<(string Record, string Data)> FindOtherDirectories() =>
-        _environment.ConfigFile is not { } file || !Disk.DirectoryExists(_directory)
+        _environment.ConfigFile is not { } file
             ? []
             :
             [
-                .. from entry in Disk.List(_directory)
+                .. from directory in _directories.Where(Disk.DirectoryExists)
+                from entry in Disk.List(directory)
                 where entry.Name.StartsWith(Prefix, StringComparison.Ordinal)
-                let path = Path.Combine(_directory, entry.Name)
+                let path = Path.Combine(directory, entry.Name)
                 let values = Read(path)
                 where values.GetValueOrDefault("config.file") == file && values.GetValueOrDefault("node.id") == _nodeId
                 let data = values.GetValueOrDefault("log.dirs", _metadataDirectory)

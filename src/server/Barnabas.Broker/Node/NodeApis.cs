@@ -160,7 +160,7 @@ internal static class NodeApis
         );
         if (core.Quorum.Controller is { } controller)
         {
-            apis.Add(new EnvelopeApi(apis, core.NetworkLogger), new BeginQuorumEpochApi(core.Quorum.Raft, core.Identity, core.Logger));
+            apis.Add(new EnvelopeApi(apis, core.NetworkLogger), new BeginQuorumEpochApi(core.Quorum.Raft, core.Identity, core.SecondCluster));
             var presence = new BrokerFailureDetector(config, controller, metadata, core.Environment.Transport, core.Environment.Time);
             core.Quorum.Loader.InstallPublisher(presence);
             apis.Add(ControllerApis.ForNodes(controller, core.Quorum.Raft, presence, core.VoterEndpoints));

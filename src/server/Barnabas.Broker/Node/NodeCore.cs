@@ -43,8 +43,8 @@ internal sealed record NodeEnvironment(
     /// <summary>Called, possibly repeatedly, when the node has passed its local checks and its startup depends on other nodes.</summary>
     public Action? AwaitingPeers { get; init; }
 
-    /// <summary>The default directory of the node's <see cref="FormatRecord"/>. Null for a node inside a test process.</summary>
-    public string? RecordDirectory { get; init; }
+    /// <summary>The default directories of the node's <see cref="FormatRecord"/>. Empty for a node inside a test process.</summary>
+    public IReadOnlyList<string> RecordDirectories { get; init; } = [];
 
     /// <summary>The full path of the properties file, if that file alone configures the node. It identifies the node after an edit of log.dirs.</summary>
     public string? ConfigFile { get; init; }
@@ -94,6 +94,7 @@ internal sealed class NodeCore
         Logs = logs;
         DirectoryAge = DirectoryAge.Of(config, logs, environment.Disk, isNew);
         Quorum = quorum;
+        SecondCluster = new(config, clusterId, environment.Disk, quorum.Fail, Logger);
         DynamicConfig = new DynamicBrokerConfig(config, Logger);
         var redacting = environment.Loggers as RedactingLoggerFactory;
         if (redacting is not null)
@@ -143,6 +144,8 @@ internal sealed class NodeCore
     public DirectoryAge DirectoryAge { get; }
 
     public MetadataNode Quorum { get; }
+
+    public SecondClusterGuard SecondCluster { get; }
 
     /// <summary>The newest metadata that requests see.</summary>
     public MetadataCache Metadata { get; } = new();

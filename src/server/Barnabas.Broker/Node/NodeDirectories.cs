@@ -42,6 +42,7 @@ internal static class NodeDirectories
     private static List<LogDirStatus> ReadAndCheckPaths(BrokerConfig config, IDisk disk)
     {
         var directories = Read(config, disk);
+        SecondClusterGuard.ThrowIfStopped(config, disk);
         LogDirChecks.VerifyNotNested(directories, disk);
         if (directories.Exists(directory => directory.Properties is null))
             LogDirNames.Check(config, name => directories.Exists(directory => directory.Path == FullPath(name) && !directory.IsEmpty));

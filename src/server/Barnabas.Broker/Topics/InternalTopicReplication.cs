@@ -31,7 +31,6 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
     // The brokers that each topic was last found to be fully replicated for.
     private readonly Dictionary<string, HashSet<int>> _settled = [];
     private readonly HashSet<string> _warned = [];
-    private readonly HashSet<string> _extended = [];
     private volatile MetadataImage _image = MetadataImage.Empty;
     private Task _running = Task.CompletedTask;
 
@@ -106,7 +105,6 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
         {
             if (isActing && FindRaisedMinIsr(policy, factor, image) is { } minIsr)
                 await SetMinIsrAsync(policy.Topic, minIsr);
-            _extended.Remove(policy.Topic);
             _settled[policy.Topic] = ids;
         }
     }
@@ -123,7 +121,6 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
     private async Task AddReplicasAsync(string topic, List<AlterPartitionReassignmentsRequest.ReassignablePartition> partitions)
     {
         FormationLogMessages.AddingReplicas(logger, partitions.Count, topic);
-        _extended.Add(topic);
         var response = await controller.SendAsync(
             new AlterPartitionReassignmentsRequest { Topics = [new() { Name = topic, Partitions = partitions }] },
             _stopping.Token
@@ -137,9 +134,7 @@ internal sealed class InternalTopicReplication(BrokerConfig config, ControllerCh
     private string? FindRaisedMinIsr(InternalTopicPolicy policy, int factor, MetadataImage image)
     {
         var current = image.Configs.ConfigsOf(ConfigResource.ForTopic(policy.Topic)).GetValueOrDefault(DefaultMinIsr.Key);
-        if (!policy.HasMinIsr)
-            return current is null && _extended.Contains(policy.Topic) && DefaultMinIsr.Applies(image, config, factor) ? DefaultMinIsr.Stored : null;
-        return current == "1" && !config.IsSet(policy.MinIsrKey) && policy.MinIsr(config, factor) is > 1 and var minIsr
+        return policy.HasMinIsr && current == "1" && !config.IsSet(policy.MinIsrKey) && policy.MinIsr(config, factor) is > 1 and var minIsr
             ? minIsr.ToString(CultureInfo.InvariantCulture)
             : null;
     }

@@ -6,7 +6,7 @@ using Barnabas.Protocol.Messages;
 namespace Barnabas.Metadata.Controller;
 
 /// <summary>
-/// Gives a new topic with three or more replicas <c>min.insync.replicas=2</c>, unless an operator has set that key. The value is stored on the topic, so that
+/// Gives a topic with three or more replicas <c>min.insync.replicas=2</c>, unless an operator has set that key. The value is stored on the topic, so that
 /// Apache Kafka nodes apply it too. It is removed when the topic has fewer replicas, or an operator sets the cluster-wide value. Pure.
 /// <para>
 /// Two stored values have a leading zero, which every version parses and only this class interprets. It marks a topic's 2 as the default, and a cluster-wide
@@ -70,6 +70,24 @@ internal static class DefaultMinIsr
         return entry with { Value = ToDescribed(entry.Value), Synonyms = [.. synonyms] };
     }
 
+    /// <summary>Adds the records that give the default to the topics whose last partition reaches three replicas with a change.</summary>
+    public static ControllerResult<T> AddToGrown<T>(MetadataImage image, BrokerConfig node, ControllerResult<T> change)
+    {
+        var completions = change.Records.Select(versioned => versioned.Record).OfType<PartitionChangeRecord>().Where(record => record.AddingReplicas is []);
+        List<VersionedRecord> additions =
+        [
+            .. from ofTopic in completions.GroupBy(record => record.TopicId)
+            let topic = image.Topics.Find(ofTopic.Key)!
+            where ValueOf(image, ConfigResource.ForTopic(topic.Name)) is null && Applies(image, node, DefaultReplication.MaxFactor)
+            where !topic.Partitions.All(pair => IsReplicated(pair.Value)) && PartitionsAfter(topic, ofTopic).All(IsReplicated)
+            select RecordOf(topic.Name, Stored),
+        ];
+        return additions.Count == 0 ? change : ControllerResult.Of([.. change.Records, .. additions], change.Response);
+
+        static bool IsReplicated(PartitionRegistration partition) =>
+            partition.Replicas.Length - partition.AddingReplicas.Length >= DefaultReplication.MaxFactor;
+    }
+
     /// <summary>Adds the records that remove the default from the topics to which it no longer applies after a change.</summary>
     public static ControllerResult<T> RemoveObsolete<T>(MetadataImage image, ControllerResult<T> change)
     {
@@ -82,17 +100,26 @@ internal static class DefaultMinIsr
             .OfType<ConfigRecord>()
             .Where(record => record is { ResourceType: (sbyte)ConfigResourceType.Topic, Name: Key })
             .Select(record => record.ResourceName);
-        var removals = topics
-            .Select(topic => topic.Name)
-            .Except(changed)
-            .Select(name => new ConfigRecord
+        var removals = topics.Select(topic => topic.Name).Except(changed).Select(name => RecordOf(name, null));
+        return ControllerResult.Of([.. change.Records, .. removals], change.Response);
+    }
+
+    private static VersionedRecord RecordOf(string topic, string? value) =>
+        new(
+            new ConfigRecord
             {
                 ResourceType = (sbyte)ConfigResourceType.Topic,
-                ResourceName = name,
+                ResourceName = topic,
                 Name = Key,
-                Value = null,
-            });
-        return ControllerResult.Of([.. change.Records, .. removals.Select(record => new VersionedRecord(record, 0))], change.Response);
+                Value = value,
+            },
+            0
+        );
+
+    private static IEnumerable<PartitionRegistration> PartitionsAfter(TopicImage topic, IEnumerable<PartitionChangeRecord> changes)
+    {
+        var byPartition = changes.ToLookup(change => change.PartitionId);
+        return topic.Partitions.Select(pair => byPartition[pair.Key].Aggregate(pair.Value, (partition, change) => partition.Merge(change)));
     }
 
     /// <summary>The topics with the default whose partitions will all have fewer than three replicas.</summary>
@@ -102,9 +129,7 @@ internal static class DefaultMinIsr
         {
             if (image.Topics.Find(ofTopic.Key) is not { } topic || !HasDefault(image, topic))
                 continue;
-            var byPartition = ofTopic.ToLookup(change => change.PartitionId);
-            var changed = topic.Partitions.Select(pair => byPartition[pair.Key].Aggregate(pair.Value, (partition, change) => partition.Merge(change)));
-            if (changed.All(partition => partition.Replicas.Length - partition.RemovingReplicas.Length < DefaultReplication.MaxFactor))
+            if (PartitionsAfter(topic, ofTopic).All(partition => partition.Replicas.Length - partition.RemovingReplicas.Length < DefaultReplication.MaxFactor))
                 yield return topic;
         }
     }

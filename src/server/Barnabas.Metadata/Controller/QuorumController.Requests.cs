@@ -48,13 +48,16 @@ public sealed partial class QuorumController
             ExpireDelegationTokenRequest r => Write(() => _tokens.Expire(context, r)),
             UpdateFeaturesRequest r => Write(() => _features.Update(r, context.ApiVersion, _raft.KRaftVersion, () => _raft.UpdatedVoters, AppendVoters)),
             BrokerRegistrationRequest r => Write(() => _cluster.RegisterBroker(r, _lastWritten + 1, _replication.HandleBrokerShutdown)),
-            BrokerHeartbeatRequest r => Write(() => _replication.Heartbeat(r), (_, offset) => NoteShutdown(r.BrokerId, offset)),
+            BrokerHeartbeatRequest r => Write(
+                () => _replication.WithYoungTopicsReplicated(_replication.Heartbeat(r)),
+                (_, offset) => NoteShutdown(r.BrokerId, offset)
+            ),
             UnregisterBrokerRequest r => Write(() => _replication.Unregister(r.BrokerId)),
             ControllerRegistrationRequest r => Write(() => _cluster.RegisterController(r)),
             UnregisterControllerRequest r => Write(() =>
                 _cluster.UnregisterController(r.ControllerId, _raft.Describe().VoterNodes.Voters.ContainsKey(r.ControllerId))
             ),
-            AlterPartitionRequest r => Write(() => _replication.AlterPartition(r, context.ApiVersion)),
+            AlterPartitionRequest r => Write(() => DefaultMinIsr.AddToGrown(_state.Image, _options.Config, _replication.AlterPartition(r, context.ApiVersion))),
             AssignReplicasToDirsRequest r => Write(() => _replication.AssignReplicasToDirs(r)),
             AllocateProducerIdsRequest r => Write(() => _producerIds.Allocate(r)),
             DescribeQuorumRequest r => Task.FromResult(QuorumDescriber.Describe(_raft.Describe(), r, context.ApiVersion, _options.NodeId)),

@@ -64,7 +64,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         _configuration = new ConfigurationControlManager(_state);
         _clientQuotas = new ClientQuotaControlManager(_state);
         var uncleanWaits = new UncleanElectionWaits(time, delay => _loop.PostDelayed(delay, () => Guard(ElectAfterWait)));
-        _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random, uncleanWaits);
+        _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random, uncleanWaits, new(time));
         _features = new FeatureControlManager(_state, _configuration);
         _producerIds = new ProducerIdControlManager(_state, _cluster, time);
         _acls = new AclControlManager(_state, random);

@@ -129,6 +129,7 @@ internal sealed partial class ReplicationControlManager
     {
         _reports.Clear();
         uncleanWaits.Clear();
+        youngTopics.Clear();
     }
 
     /// <summary>

@@ -16,7 +16,8 @@ internal sealed partial class ReplicationControlManager(
     ClusterControlManager cluster,
     IReplicaPlacer placer,
     Random random,
-    UncleanElectionWaits uncleanWaits
+    UncleanElectionWaits uncleanWaits,
+    YoungTopics youngTopics
 )
 {
     /// <summary>The maximum number of elections per periodic run.</summary>

@@ -149,6 +149,23 @@ public sealed class EmptyDirectoryTests : IDisposable
         Assert.Equal(expected, TemporaryDirectories.FindTopLevel(path, ["/tmp"], ["tmpfs /tmp tmpfs rw 0 0", "/dev/sdb /tmp/volume xfs rw 0 0"]));
     }
 
+    [Theory]
+    [InlineData("/mnt/disk/data", "/opt/barnabas/logs", true)]
+    [InlineData("/mnt/disk/data", "/var/log/barnabas", false)]
+    [InlineData("/opt/barnabas/data", "/opt/barnabas/logs", false)]
+    [InlineData("/home/a/state/data", "/opt/barnabas/logs", false)]
+    [InlineData("/tmp/kafka-logs", "/opt/barnabas/logs", false)]
+    public void The_state_directory_has_a_record_of_data_that_outlives_the_installation(string data, string logs, bool hasCopy)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The paths are those of Linux");
+        var config = BrokerConfig.Create(PropertiesFile.Parse(Properties(data)));
+
+        var directories = new StateDirectory("/home/a/state", "/tmp").FindRecordDirectories(config, logs, "/opt/barnabas");
+
+        string[] expected = hasCopy ? [logs, "/home/a/state"] : [logs];
+        Assert.Equal(expected, directories);
+    }
+
     private string Properties(string directory) =>
         $"""
             process.roles=broker,controller

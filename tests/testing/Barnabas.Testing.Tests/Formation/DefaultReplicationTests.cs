@@ -49,6 +49,31 @@ public sealed class DefaultReplicationTests
         Assert.Equal(3, Create(first).Value.ReplicationFactor);
     }
 
+    [Theory]
+    [InlineData(null, "2")]
+    [InlineData("1", "1")]
+    public void A_topic_that_precedes_the_other_brokers_of_a_dedicated_controller_gets_three_replicas(string? ownMinIsr, string minIsr)
+    {
+        var quorum = $"controller.quorum.voters=1@{ControllerOf(1)}";
+        _world.Add(1, $"{quorum}\nprocess.roles=controller\nlisteners=CONTROLLER://{ControllerOf(1)}").Start();
+        Host[] brokers = [.. ((int[])[2, 3, 4]).Select(id => _world.Add(id, $"{quorum}\nprocess.roles=broker\nlisteners=PLAINTEXT://node-{id}:9092"))];
+        _world.Serve(brokers[0]);
+        var configs = ownMinIsr is null ? [] : new Dictionary<string, string?> { [MinIsr] = ownMinIsr };
+        _world.Administer(brokers[0], admin => admin.CreateTopicsAsync([
+                new NewTopic
+                {
+                    Name = "orders",
+                    PartitionCount = 2,
+                    Configs = configs,
+                },
+            ]));
+
+        _world.Serve(brokers[1..]);
+
+        _world.Until(() => brokers[0].Image.Topics.Find("orders")!.Partitions.All(pair => pair.Value is { Isr.Length: 3, IsReassigning: false }));
+        Assert.Equal(minIsr, Describe(brokers[0], new(ConfigResourceType.Topic, "orders"), MinIsr));
+    }
+
     [Fact]
     public void The_topic_of_a_service_gains_replicas_on_the_brokers_that_start_after_it()
     {

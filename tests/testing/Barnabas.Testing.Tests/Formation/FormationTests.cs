@@ -51,18 +51,26 @@ public sealed class FormationTests
     }
 
     [Fact]
-    public void A_node_that_lost_its_record_and_formed_a_duplicate_cluster_logs_the_conflict()
+    public void A_node_that_lost_its_record_and_formed_a_second_cluster_stops_until_it_is_emptied()
     {
-        var (a, _, _) = GrowFromFirstNode();
+        var (a, b, _) = GrowFromFirstNode();
         a.ReplaceMachine();
         _world.Network.CutOff(a.Machine);
         _world.Serve(a);
 
         _world.Network.Heal();
 
-        _world.Until(() => _world.CountLogged("counts this node among its voters") == 1);
-        _world.Advance(5);
-        Assert.NotNull(a.Node);
+        _world.Until(() => a.Failure is not null);
+        Assert.Contains($"is a voter of cluster {b.Node!.ClusterId}", a.Failure!.Message, StringComparison.Ordinal);
+        _world.Network.CutOff(a.Machine);
+        a.Start();
+        _world.Until(() => a.Failure is not null);
+        Assert.Contains("/data/second-cluster", a.Failure.Message, StringComparison.Ordinal);
+
+        _world.Network.Heal();
+        a.ReplaceDataDisk();
+        _world.Serve(a);
+        Assert.Equal(b.Node.ClusterId, a.Node!.ClusterId);
     }
 
     [Theory]
@@ -84,6 +92,22 @@ public sealed class FormationTests
         hosts.ForEach(host => host.ReplaceMachine());
         _world.Serve([.. hosts]);
         Assert.NotEqual(before, hosts[0].Node!.ClusterId);
+    }
+
+    [Fact]
+    public void A_new_installation_finds_the_record_in_the_state_directory()
+    {
+        var a = _world.Add(1, $"{First}\nbarnabas.membership.dir=");
+        a.RecordDirectories = ["/old/logs", "/state"];
+        _world.Serve(a);
+        a.ReplaceDataDisk();
+        a.RecordDirectories = ["/new/logs", "/state"];
+
+        a.Start();
+
+        _world.Until(() => a.Failure is not null);
+        Assert.Contains("/state/.log-dirs-", a.Failure!.Message, StringComparison.Ordinal);
+        Assert.False(a.IsFormatted);
     }
 
     [Fact]

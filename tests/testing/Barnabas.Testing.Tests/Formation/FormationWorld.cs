@@ -122,6 +122,8 @@ internal sealed class FormationWorld
 
         public BrokerConfig Config => config;
 
+        public IReadOnlyList<string> RecordDirectories { get; set; } = [];
+
         /// <summary>Changes properties for the next start.</summary>
         public void Configure(string lines)
         {
@@ -139,7 +141,14 @@ internal sealed class FormationWorld
             {
                 try
                 {
-                    Node = await BrokerNode.StartAsync(config, machine, Disk, process.Time, random, new WorldLoggers(world, process));
+                    var loggers = new WorldLoggers(world, process);
+                    var environment = new NodeEnvironment(machine, Disk, process.Time, random, loggers) { RecordDirectories = RecordDirectories };
+                    if (!config.IsBroker)
+                    {
+                        await ControllerNode.StartInAsync(config, environment, default);
+                        return;
+                    }
+                    Node = await BrokerNode.StartInAsync(config, environment, default);
                     Failure = await Node.Failed;
                 }
                 catch (Exception error) when (error is ConfigException or KafkaException)
