@@ -25,17 +25,20 @@ public sealed partial class QuorumController
         return request switch
         {
             CreateTopicsRequest r => Grow(() =>
-                _replication.CreateTopics(
+                _youngTopics.Track(
                     r,
-                    _raft.Describe().VoterNodes.Voters.Keys,
-                    context.IsDescribable ?? (static _ => true),
-                    context.CountPartitionChanges
+                    _replication.CreateTopics(
+                        r,
+                        _raft.Describe().VoterNodes.Voters.Keys,
+                        context.IsDescribable ?? (static _ => true),
+                        context.CountPartitionChanges
+                    )
                 )
             ),
             DeleteTopicsRequest r => Write(() => _replication.DeleteTopics(r, context.ApiVersion, context.CountPartitionChanges)),
             CreatePartitionsRequest r => Grow(() => _replication.CreatePartitions(r, context.CountPartitionChanges)),
             ElectLeadersRequest r => Write(() => _replication.ElectLeaders(r)),
-            AlterPartitionReassignmentsRequest r => Write(() => WithMinIsrEffects(_replication.AlterReassignments(r))),
+            AlterPartitionReassignmentsRequest r => Write(() => WithMinIsrEffects(_replication.AlterReassignments(_youngTopics.Forget(r)))),
             ListPartitionReassignmentsRequest r => Write(() => ControllerResult.Of(ReplicationControlManager.ListReassignments(_state.Image, r))),
             AlterConfigsRequest r => Grow(() => WithMinIsrEffects(_configuration.LegacyAlter(r, context.IsForwarded))),
             IncrementalAlterConfigsRequest r => Grow(() => WithMinIsrEffects(_configuration.IncrementalAlter(r, context.IsForwarded))),
@@ -48,10 +51,7 @@ public sealed partial class QuorumController
             ExpireDelegationTokenRequest r => Write(() => _tokens.Expire(context, r)),
             UpdateFeaturesRequest r => Write(() => _features.Update(r, context.ApiVersion, _raft.KRaftVersion, () => _raft.UpdatedVoters, AppendVoters)),
             BrokerRegistrationRequest r => Write(() => _cluster.RegisterBroker(r, _lastWritten + 1, _replication.HandleBrokerShutdown)),
-            BrokerHeartbeatRequest r => Write(
-                () => _replication.WithYoungTopicsReplicated(_replication.Heartbeat(r)),
-                (_, offset) => NoteShutdown(r.BrokerId, offset)
-            ),
+            BrokerHeartbeatRequest r => Write(() => _youngTopics.Replicate(_replication.Heartbeat(r)), (_, offset) => NoteShutdown(r.BrokerId, offset)),
             UnregisterBrokerRequest r => Write(() => _replication.Unregister(r.BrokerId)),
             ControllerRegistrationRequest r => Write(() => _cluster.RegisterController(r)),
             UnregisterControllerRequest r => Write(() =>

@@ -28,6 +28,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
     private readonly ConfigurationControlManager _configuration;
     private readonly ClientQuotaControlManager _clientQuotas;
     private readonly ReplicationControlManager _replication;
+    private readonly YoungTopics _youngTopics;
     private readonly FeatureControlManager _features;
     private readonly ProducerIdControlManager _producerIds;
     private readonly AclControlManager _acls;
@@ -64,7 +65,9 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         _configuration = new ConfigurationControlManager(_state);
         _clientQuotas = new ClientQuotaControlManager(_state);
         var uncleanWaits = new UncleanElectionWaits(time, delay => _loop.PostDelayed(delay, () => Guard(ElectAfterWait)));
-        _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random, uncleanWaits, new(time));
+        var placer = new StripedReplicaPlacer(random);
+        _replication = new ReplicationControlManager(_state, _configuration, _cluster, placer, random, uncleanWaits);
+        _youngTopics = new YoungTopics(_state, _cluster, _replication, placer, time);
         _features = new FeatureControlManager(_state, _configuration);
         _producerIds = new ProducerIdControlManager(_state, _cluster, time);
         _acls = new AclControlManager(_state, random);
@@ -208,6 +211,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
             _state.Revert(image);
         _transactions.Clear();
         _replication.Deactivate();
+        _youngTopics.Clear();
         _deferred.FailAll(NotController(leader));
     }
 

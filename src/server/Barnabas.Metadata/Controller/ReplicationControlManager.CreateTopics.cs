@@ -107,8 +107,6 @@ internal sealed partial class ReplicationControlManager
             configs.TryAdd(DefaultMinIsr.Key, DefaultMinIsr.Stored);
         countPartitionChanges?.Invoke(partitions.Count);
         var id = NewTopicId();
-        if (FollowsCluster(topic) && partitions[0].Replicas.Length < DefaultReplication.MaxFactor)
-            youngTopics.Add(id);
         records.Add(new TopicRecord { Name = topic.Name, TopicId = id });
         foreach (var (name, value) in configs)
         {
@@ -198,11 +196,12 @@ internal sealed partial class ReplicationControlManager
             throw new KafkaException(ErrorCode.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.");
         }
         var count = topic.NumPartitions == -1 ? state.Options.Config.NumPartitions : topic.NumPartitions;
+        var followsCluster = topic.ReplicationFactor == -1 && !state.Options.Config.IsSet(DefaultReplication.Key);
         var replicationFactor = topic.ReplicationFactor == -1 ? DefaultReplication.Choose(state.Image, state.Options.Config, voters) : topic.ReplicationFactor;
         IReadOnlyList<List<int>> assignments;
         try
         {
-            assignments = placer.Place(count, replicationFactor, cluster.UsableBrokers(includesStopping: FollowsCluster(topic)));
+            assignments = placer.Place(count, replicationFactor, cluster.UsableBrokers(includesStopping: followsCluster));
         }
         catch (KafkaException e) when (e.ErrorCode == ErrorCode.InvalidReplicationFactor)
         {
@@ -218,9 +217,6 @@ internal sealed partial class ReplicationControlManager
         }
         return partitions;
     }
-
-    private bool FollowsCluster(CreateTopicsRequest.CreatableTopic topic) =>
-        topic is { ReplicationFactor: -1, Assignments: [] } && !state.Options.Config.IsSet(DefaultReplication.Key);
 
     private static KafkaException AllFenced(int replicationFactor) =>
         new(

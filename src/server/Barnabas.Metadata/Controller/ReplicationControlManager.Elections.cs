@@ -129,7 +129,6 @@ internal sealed partial class ReplicationControlManager
     {
         _reports.Clear();
         uncleanWaits.Clear();
-        youngTopics.Clear();
     }
 
     /// <summary>

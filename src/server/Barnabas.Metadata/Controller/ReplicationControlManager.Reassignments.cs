@@ -79,36 +79,12 @@ internal sealed partial class ReplicationControlManager
         }
     }
 
-    /// <summary>Adds the reassignments that replicate the <see cref="YoungTopics"/> to a heartbeat, unless it changes the state that they depend on.</summary>
-    internal ControllerResult<T> WithYoungTopicsReplicated<T>(ControllerResult<T> heartbeat)
-    {
-        if (heartbeat.Records.Count > 0 || youngTopics.Current() is not { Count: > 0 } young)
-            return heartbeat;
-        var brokers = cluster.UsableBrokers().Where(broker => !broker.Fenced).ToList();
-        var factor = Math.Min(brokers.Count, DefaultReplication.MaxFactor);
-        var records = new RecordList(most: int.MaxValue);
-        foreach (var topic in young.Select(id => state.Image.Topics.Find(id)).OfType<TopicImage>().TakeWhile(_ => records.Count < RecordList.MaxRecords))
-        {
-            if (topic.Partitions.Where(pair => pair.Value.Replicas.Length < factor).ToList() is not { Count: > 0 } lacking)
-                continue;
-            foreach (var ((index, partition), placed) in lacking.Zip(placer.Place(lacking.Count, factor, brokers)))
-            {
-                var added = placed.OrderBy(id => partition.Replicas.Any(replica => RackOf(replica) == RackOf(id)));
-                StartReassignment(topic, index, partition, [.. partition.Replicas.Union(added).Take(factor)], allowFactorChange: true, records);
-            }
-        }
-        return ControllerResult.Of(records.Records, heartbeat.Response);
-
-        string? RackOf(int id) => state.Image.Cluster.Broker(id)?.Rack;
-    }
-
     private void Reassign(string topicName, AlterPartitionReassignmentsRequest.ReassignablePartition target, bool allowFactorChange, RecordList records)
     {
         var topic = state.Image.Topics.Find(topicName)
             ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {topicName}.");
         var partition = topic.Partition(target.PartitionIndex)
             ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Unable to find partition {topicName}:{target.PartitionIndex}.");
-        youngTopics.Remove(topic.Id);
         if (target.Replicas is { } replicas)
             StartReassignment(topic, target.PartitionIndex, partition, replicas, allowFactorChange, records);
         else

@@ -16,8 +16,7 @@ internal sealed partial class ReplicationControlManager(
     ClusterControlManager cluster,
     IReplicaPlacer placer,
     Random random,
-    UncleanElectionWaits uncleanWaits,
-    YoungTopics youngTopics
+    UncleanElectionWaits uncleanWaits
 )
 {
     /// <summary>The maximum number of elections per periodic run.</summary>
