@@ -116,14 +116,15 @@ public sealed class ProtobufTests
     [Theory]
     [InlineData("map<string, string> labels = 4; message Line { } message Note { }")]
     [InlineData("message Line { } message Note { } map<string, string> labels = 4;")]
-    public async Task Both_numberings_are_read_if_the_schema_has_map_syntax(string members)
+    public async Task An_index_that_belongs_to_a_sibling_type_is_rejected_if_the_schema_has_map_syntax(string members)
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();
         await client.RegisterAsync("orders-value", new($"message Refund {{ }} message Order {{ {members} }}", SchemaType.Protobuf));
         var deserializer = SchemaDeserializers.Protobuf<Order.Types.Line>(client);
         Assert.Equal(Tea.Lines[0], Bytes.Read(deserializer, Convert.FromHexString("00000000010402000A037465611002")));
-        Assert.Equal(Tea.Lines[0], Bytes.Read(deserializer, Convert.FromHexString("00000000010402020A037465611002")));
+        var rejected = Assert.Throws<SerializationException>(() => Bytes.Read(deserializer, Convert.FromHexString("00000000010402020A037465611002")));
+        Assert.Contains("the message type is Order.Note, not Order.Line. If its producer", rejected.Message, StringComparison.Ordinal);
         Assert.Throws<SerializationException>(() => Bytes.Read(deserializer, Convert.FromHexString("0000000001000A037465611002")));
     }
 

@@ -52,7 +52,13 @@ public readonly struct ConsumeResult<TKey, TValue>
 
     private ConsumeResult(in ConsumeResult<byte[]?, byte[]?> raw, TKey key, TValue value)
         : this(raw.TopicPartition, raw.Offset, key, value, raw.Timestamp, raw.Headers) =>
-        (TimestampType, LeaderEpoch, KeySizeInBytes, ValueSizeInBytes) = (raw.TimestampType, raw.LeaderEpoch, raw.KeySizeInBytes, raw.ValueSizeInBytes);
+        (TimestampType, LeaderEpoch, KeySizeInBytes, ValueSizeInBytes, TopicId) = (
+            raw.TimestampType,
+            raw.LeaderEpoch,
+            raw.KeySizeInBytes,
+            raw.ValueSizeInBytes,
+            raw.TopicId
+        );
 
     /// <summary>The record's topic and partition.</summary>
     public TopicPartition TopicPartition { get; }
@@ -86,6 +92,9 @@ public readonly struct ConsumeResult<TKey, TValue>
 
     /// <summary>The key or value deserialization error, or null on success.</summary>
     public RecordDeserializationException? Error { get; private init; }
+
+    /// <summary>The ID of the topic that the record was read from, so that its offset is not committed to a re-created topic. Zero if it is unknown.</summary>
+    internal Uuid TopicId { get; init; }
 
     /// <summary>The key.</summary>
     /// <exception cref="RecordDeserializationException">Deserialization failed.</exception>

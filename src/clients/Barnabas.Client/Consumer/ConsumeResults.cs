@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer.Membership;
 using Barnabas.Protocol;
 
 namespace Barnabas.Client.Consumer;
@@ -13,11 +14,11 @@ public static class ConsumeResults
     public static IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> NextOffsets<TKey, TValue>(this IEnumerable<ConsumeResult<TKey, TValue>> records)
     {
         ArgumentNullException.ThrowIfNull(records);
-        var next = new Dictionary<TopicPartition, OffsetAndMetadata>();
+        var next = new RecordOffsets();
         foreach (var record in records)
         {
             if (!next.TryGetValue(record.TopicPartition, out var known) || known.Offset <= record.Offset)
-                next[record.TopicPartition] = new OffsetAndMetadata(record.Offset + 1, record.LeaderEpoch);
+                (next[record.TopicPartition], next.TopicIds[record.TopicPartition]) = (new(record.Offset + 1, record.LeaderEpoch), record.TopicId);
         }
 
         return next;

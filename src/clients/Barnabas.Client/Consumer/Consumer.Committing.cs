@@ -19,12 +19,7 @@ public sealed partial class Consumer<TKey, TValue>
         // Mark the record as consumed, so that the final auto-commit includes it if the loop exits now.
         if (_currentFetch is { } fetched && fetched.State.Partition == record.TopicPartition && fetched.Record.Offset == record.Offset)
             _reader.Advance(fetched);
-        var commit = CommitOffsets.ByName(
-            new Dictionary<TopicPartition, OffsetAndMetadata> { [record.TopicPartition] = new(record.Offset + 1, record.LeaderEpoch) }
-        );
-        lock (_context.Subscription.Gate)
-            commit.TopicIds[record.TopicPartition] = _context.Subscription.Find(record.TopicPartition)?.ConsumedTopicId ?? Uuid.Zero;
-        return CommitInOrderAsync(commit, timeout: null, cancellationToken);
+        return CommitInOrderAsync(CommitOffsets.Of(ConsumeResults.NextOffsets([record])), timeout: null, cancellationToken);
     }
 
     /// <summary>
@@ -53,7 +48,7 @@ public sealed partial class Consumer<TKey, TValue>
     )
     {
         OneThread.LeaveCallersContext();
-        await CommitInOrderAsync(CommitOffsets.ByName(offsets), timeout, cancellationToken);
+        await CommitInOrderAsync(CommitOffsets.Of(offsets), timeout, cancellationToken);
     }
 
     private async Task CommitInOrderAsync(CommitOffsets commit, TimeSpan? timeout, CancellationToken cancellationToken)
@@ -62,6 +57,7 @@ public sealed partial class Consumer<TKey, TValue>
         ThrowIfDisposed();
         RequireGroup();
         _context.Unconfirmed.Confirm(commit);
+        _context.TransactionInput.OnCommitted(commit.Offsets);
         var remaining = Networking.Timeouts.Limit(timeout ?? _options.ApiTimeout);
         remaining = await _membership!.Committer.Background.WaitAsync(remaining, cancellationToken);
         // A topic's deletion causes a rebalance, so a listener's topic IDs are checked even if that takes a metadata request.
@@ -101,8 +97,9 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
-        var commit = offsets is null ? PositionsToCommit() : CommitOffsets.ByName(offsets);
+        var commit = offsets is null ? PositionsToCommit() : CommitOffsets.Of(offsets);
         _context.Unconfirmed.Confirm(commit);
+        _context.TransactionInput.OnCommitted(commit.Offsets);
         _ = _membership!.Committer.Background.AddWithCallbackAsync(commit, completed);
     }
 

@@ -117,6 +117,7 @@ public sealed partial class Consumer<TKey, TValue>
                         break;
                     isDelivering = true;
                     _currentFetch = fetched;
+                    _context.TransactionInput.OnRead(fetched.State, result.Offset, result.Offset);
                     yield return result;
                     _currentFetch = null;
                     isDelivering = false;
@@ -265,6 +266,8 @@ public sealed partial class Consumer<TKey, TValue>
             finally
             {
                 ClientTelemetry.CountConsumed(fetched.State.Partition, count - before, _options.GroupId);
+                if (isRead)
+                    _context.TransactionInput.OnRead(fetched.State, results![^(count - before)].Offset, results[^1].Offset);
                 // Advance once for all records, because the lock is shared with the fetcher.
                 if (isRead && !isDone)
                     _reader.Advance(fetched);

@@ -23,6 +23,7 @@ public sealed partial class Consumer<TKey, TValue>
             state.SeekTo(offset, leaderEpoch);
             state.PositionTopicId = topicId;
             _context.Unconfirmed.Confirm(state);
+            _context.TransactionInput.OnSeek();
         }
 
         _context.Signal.Set();
@@ -271,6 +272,8 @@ public sealed partial class Consumer<TKey, TValue>
                 state.RequestReset(reset);
                 _context.Unconfirmed.Confirm(state);
             }
+
+            _context.TransactionInput.OnSeek();
         }
 
         _context.Signal.Set();

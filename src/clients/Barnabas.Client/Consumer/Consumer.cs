@@ -118,7 +118,11 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
         {
             if (_options.GroupId is not { } group)
                 throw new InvalidOperationException("The consumer has no group.id.");
-            var metadata = new ConsumerGroupMetadata(group, GroupInstanceId: _options.GroupInstanceId) { AutoCommitter = _membership!.AutoCommitter };
+            var metadata = new ConsumerGroupMetadata(group, GroupInstanceId: _options.GroupInstanceId)
+            {
+                AutoCommitter = _membership!.AutoCommitter,
+                Input = _context.TransactionInput,
+            };
             return _context.Subscription.IsSubscribed && _membership.Latest is { IsMember: true } member
                 ? metadata with
                 {

@@ -17,6 +17,7 @@ internal sealed class ConsumerContext(ConsumerOptions options, ClusterClient clu
     public ILogger Logger { get; } = logger;
     public SubscriptionState Subscription { get; } = new();
     public UnconfirmedRecords Unconfirmed => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Subscription));
+    public TransactionInput TransactionInput => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Subscription));
     public Signal Signal { get; } = new(cluster.Time);
 
     /// <summary>Cancelled when the consumer is disposed.</summary>

@@ -10,6 +10,9 @@ public sealed record ConsumerGroupMetadata(string GroupId, int GenerationId = -1
     /// <summary>The automatic commits of the consumer that returned this value. Not part of the identity.</summary>
     internal Membership.AutoCommitter? AutoCommitter { get; init; }
 
+    /// <summary>The uncommitted records of that consumer. Not part of the identity.</summary>
+    internal Membership.TransactionInput? Input { get; init; }
+
     /// <summary>Whether both values identify the same member and generation.</summary>
     public bool Equals(ConsumerGroupMetadata? other) =>
         other is not null && (GroupId, GenerationId, MemberId, GroupInstanceId) == (other.GroupId, other.GenerationId, other.MemberId, other.GroupInstanceId);

@@ -107,8 +107,8 @@ internal sealed class PartitionState(TopicPartition partition)
     /// </summary>
     public Uuid PositionTopicId { get; set; }
 
-    /// <summary>The topic ID of the last record that the application received; zero if there was none.</summary>
-    public Uuid ConsumedTopicId { get; private set; }
+    /// <summary>The records that the application has received and not committed; null if there are none.</summary>
+    public Membership.UncommittedRange? Uncommitted { get; set; }
 
     /// <summary>The preferred read replica, or -1 to fetch from the leader (KIP-392).</summary>
     public int PreferredReplica { get; set; } = -1;
@@ -191,7 +191,6 @@ internal sealed class PartitionState(TopicPartition partition)
     {
         HasAdvanced |= next != Position;
         Position = next;
-        ConsumedTopicId = PositionTopicId;
         if (leaderEpoch >= 0)
             PositionEpoch = leaderEpoch;
     }

@@ -106,9 +106,7 @@ internal sealed class RecordReader<TKey, TValue>(ConsumerContext consumer, Fetch
             return Failed(fetched, key, part, cause);
         }
 
-        return record.HeaderCount == 0
-            ? new ConsumeResult<TKey, TValue>(fetched.State.Partition, in record, fetched.TimestampType, fetched.LeaderEpoch, key, value, null)
-            : ConsumeResult<TKey, TValue>.FromRaw(raw, key, value);
+        return record.HeaderCount == 0 ? ResultOf(fetched, key, value, error: null) : ConsumeResult<TKey, TValue>.FromRaw(raw, key, value);
     }
 
     private bool TryDeserializeWithoutBlocking(FetchedPartition fetched, out ConsumeResult<TKey, TValue> result)
@@ -192,7 +190,7 @@ internal sealed class RecordReader<TKey, TValue>(ConsumerContext consumer, Fetch
         ref readonly var record = ref fetched.Record;
         var error = new RecordDeserializationException(fetched.State.Partition, record.Offset, part, cause);
         if (!consumer.Options.StopOnDeserializationError)
-            return new(fetched.State.Partition, in record, fetched.TimestampType, fetched.LeaderEpoch, key, default!, error);
+            return ResultOf<TKey, TValue>(fetched, key, default!, error);
 
         // Rewind to this record so that the caller can retry or seek past it.
         lock (consumer.Subscription.Gate)
@@ -200,8 +198,13 @@ internal sealed class RecordReader<TKey, TValue>(ConsumerContext consumer, Fetch
         throw error;
     }
 
-    private static ConsumeResult<byte[]?, byte[]?> MetadataOf(FetchedPartition fetched) =>
-        new(fetched.State.Partition, in fetched.Record, fetched.TimestampType, fetched.LeaderEpoch, null, null, null);
+    private static ConsumeResult<byte[]?, byte[]?> MetadataOf(FetchedPartition fetched) => ResultOf<byte[]?, byte[]?>(fetched, null, null, error: null);
+
+    private static ConsumeResult<TK, TV> ResultOf<TK, TV>(FetchedPartition fetched, TK key, TV value, RecordDeserializationException? error) =>
+        new(fetched.State.Partition, in fetched.Record, fetched.TimestampType, fetched.LeaderEpoch, key, value, error)
+        {
+            TopicId = fetched.State.PositionTopicId,
+        };
 
     private readonly record struct Outcome(ConsumeResult<TKey, TValue> Record, string Part, Exception? Cause);
 

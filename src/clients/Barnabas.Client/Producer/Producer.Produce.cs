@@ -79,6 +79,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled(cancellationToken);
+        OnEnqueuing(handler);
         var traced = ClientTelemetry.Source.HasListeners() ? TracedDelivery.Start(ref record, handler, state, _options.ClientId) : null;
         if (traced is not null)
             handler = traced;
@@ -121,6 +122,7 @@ public sealed partial class Producer<TKey, TValue>
     /// <inheritdoc cref="EnqueueAsync(ProducerRecord{TKey, TValue}, IDeliveryHandler?, object?, CancellationToken)"/>
     public bool TryEnqueue(in ProducerRecord<TKey, TValue> record, IDeliveryHandler? handler, object? state = null)
     {
+        OnEnqueuing(handler);
         var taken = record;
         var traced = ClientTelemetry.Source.HasListeners() ? TracedDelivery.Start(ref taken, handler, state, _options.ClientId) : null;
         try

@@ -26,6 +26,7 @@ public sealed partial class Producer<TKey, TValue>
     /// <param name="offsets">The next offset to read of each partition.</param>
     /// <param name="group">The value of <c>Consumer.GroupMetadata</c>, used to fence a consumer that lost its partitions.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidOperationException">The consumer has read on after an abort without a seek, so the offsets would skip records.</exception>
     /// <exception cref="TransactionAbortableException">The group coordinator rejected the offsets. Abort the transaction.</exception>
     /// <exception cref="FatalTransactionException">The producer was fenced or has another fatal error.</exception>
     /// <exception cref="KafkaTimeoutException">
@@ -42,6 +43,8 @@ public sealed partial class Producer<TKey, TValue>
         var transactions = Transactions;
         // An automatic commit could skip the input of an aborted transaction, or repeat that of a committed one.
         group.AutoCommitter?.Disable();
+        if (group.Input is { } input)
+            transactions.Consumed.Add(input, offsets);
         return transactions.SendOffsetsAsync(offsets, group, cancellationToken);
     }
 

@@ -72,7 +72,7 @@ public sealed partial class Producer<TKey, TValue> : IProducer<TKey, TValue>
     internal bool ClosesQuietly { get; init; }
 
     /// <summary>Sends all enqueued records without lingering, and waits until each is delivered or has failed, and its callback has run.</summary>
-    /// <exception cref="ProduceException">A record without a callback or handler has failed, and no earlier flush has reported it.</exception>
+    /// <exception cref="ProduceException">A record without a callback or handler has failed. In a shared producer, it can be another caller's.</exception>
     /// <exception cref="TransactionAbortableException">Such a record of the open transaction has failed. Abort the transaction.</exception>
     /// <exception cref="FatalTransactionException">Such a record has failed, and the transactional producer has a fatal error.</exception>
     public async Task FlushAsync(CancellationToken cancellationToken = default)
@@ -86,6 +86,13 @@ public sealed partial class Producer<TKey, TValue> : IProducer<TKey, TValue>
             throw failure;
         // The records of a transaction that was aborted since then are not lost.
         _transactions.RequireNoFailure();
+    }
+
+    /// <inheritdoc cref="UnreportedFailures.OnEnqueuing"/>
+    internal void OnEnqueuing(IDeliveryHandler? handler)
+    {
+        if (handler is null)
+            _sender.Lost.OnEnqueuing();
     }
 
     /// <summary>Like <see cref="FlushAsync"/>, for a caller that learns of failures from its handlers and its commit.</summary>
@@ -108,7 +115,13 @@ public sealed partial class Producer<TKey, TValue> : IProducer<TKey, TValue>
     /// <exception cref="ProduceException">
     /// Outside a transaction, a record without a callback or handler has failed, and no flush has reported it. The producer is closed anyway.
     /// </exception>
-    public async Task CloseAsync(TimeSpan timeout)
+    public Task CloseAsync(TimeSpan timeout)
+    {
+        _sender.Lost.OnClosing();
+        return CloseOrWaitAsync(timeout);
+    }
+
+    private async Task CloseOrWaitAsync(TimeSpan timeout)
     {
         OneThread.LeaveCallersContext();
         timeout = Timeouts.Limit(timeout);

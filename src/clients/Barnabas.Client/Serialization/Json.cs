@@ -99,6 +99,7 @@ internal sealed class JsonDeserializer<T>(JsonTypeInfo<T> declared, bool isState
         declared.Kind == JsonTypeInfoKind.None || JsonTypes.IsHandBuilt(declared) ? [] : JsonShape.AllOf(declared.Options, isState);
 
     private JsonTypeInfo<T>? _current;
+    private OptionalMembers? _optional;
 
     /// <summary>Rejects a type now, instead of at its first record.</summary>
     /// <exception cref="NotSupportedException">The type cannot be created, or has data that would not be restored.</exception>
@@ -114,7 +115,13 @@ internal sealed class JsonDeserializer<T>(JsonTypeInfo<T> declared, bool isState
             return default;
         var byteOrderMark = "\uFEFF"u8;
         data = data.StartsWith(byteOrderMark) ? data[byteOrderMark.Length..] : data;
-        var type = _current ??= FirstType();
+        var value = Read(data, _current ??= FirstType());
+        _optional?.RequireAny(data);
+        return value;
+    }
+
+    private T? Read(ReadOnlySpan<byte> data, JsonTypeInfo<T> type)
+    {
         try
         {
             return JsonSerializer.Deserialize(data, type);
@@ -132,6 +139,7 @@ internal sealed class JsonDeserializer<T>(JsonTypeInfo<T> declared, bool isState
             return declared;
         var type = _shapes is [var first, ..] ? (JsonTypeInfo<T>)first.Options.GetTypeInfo(typeof(T)) : declared;
         RoundTripCheck.Require(type, reads: true);
+        _optional = isState ? null : OptionalMembers.Of(type);
         return type;
     }
 

@@ -7,7 +7,8 @@ namespace Confluent.Kafka;
 internal sealed class GroupMember(Barnabas.Client.Consumer.Consumer<MessageBytes, MessageBytes> client, AssignmentProgress progress, Func<bool> isClosed)
     : IConsumerGroupMetadata
 {
-    public Barnabas.Client.Consumer.ConsumerGroupMetadata Metadata { get; } = client.GroupMetadata;
+    // The client's polls fill a buffer, so they do not show which messages the application has received.
+    public Barnabas.Client.Consumer.ConsumerGroupMetadata Metadata { get; } = client.GroupMetadata with { Input = null };
 
     /// <summary>Returns the partitions whose topics were deleted after the consumer last read them.</summary>
     public async Task<List<BarnabasPartition>> FindDeletedAsync(IEnumerable<BarnabasPartition> partitions, CancellationToken cancellationToken)

@@ -8,7 +8,7 @@ using Barnabas.Protocol.Threading;
 namespace Barnabas.Hosting.Producing;
 
 /// <summary>A producer that passes each record through a <see cref="ProducerPipeline"/>. Thread-safe.</summary>
-internal sealed class MiddlewareProducer<TKey, TValue>(IProducer<TKey, TValue> inner, ProducerPipeline pipeline, IServiceProvider services)
+internal sealed class MiddlewareProducer<TKey, TValue>(Producer<TKey, TValue> inner, ProducerPipeline pipeline, IServiceProvider services)
     : IProducer<TKey, TValue>
 {
     public async Task<DeliveryReport> ProduceAsync(ProducerRecord<TKey, TValue> record, CancellationToken cancellationToken = default)
@@ -32,15 +32,21 @@ internal sealed class MiddlewareProducer<TKey, TValue>(IProducer<TKey, TValue> i
         await pipeline.SendAsync(record, services, sent => inner.EnqueueAsync(sent, onDelivery, cancellationToken).AsTask(), cancellationToken);
     }
 
-    public async ValueTask EnqueueAsync(
+    public ValueTask EnqueueAsync(
         ProducerRecord<TKey, TValue> record,
         IDeliveryHandler? handler,
         object? state = null,
         CancellationToken cancellationToken = default
     )
     {
-        OneThread.LeaveCallersContext();
-        await pipeline.SendAsync(record, services, sent => inner.EnqueueAsync(sent, handler, state, cancellationToken).AsTask(), cancellationToken);
+        inner.OnEnqueuing(handler);
+        return SendAsync();
+
+        async ValueTask SendAsync()
+        {
+            OneThread.LeaveCallersContext();
+            await pipeline.SendAsync(record, services, sent => inner.EnqueueAsync(sent, handler, state, cancellationToken).AsTask(), cancellationToken);
+        }
     }
 
     public bool TryEnqueue(in ProducerRecord<TKey, TValue> record, IDeliveryHandler? handler, object? state = null)

@@ -10,7 +10,7 @@ namespace Barnabas.SchemaRegistry.Formats;
 /// <remarks>
 /// A descriptor has a nested entry type for each map field, and a text with <c>map&lt;,&gt;</c> does not, so the indexes of later nested messages differ.
 /// As in Confluent's Java deserializer, indexes refer to the schema in the form that the registry returns. Confluent's .NET serializer always counts entry
-/// types, so readers also accept the other numbering.
+/// types, so readers also accept the other numbering, unless the indexes belong to another message.
 /// </remarks>
 internal sealed class MessageTable
 {
@@ -37,8 +37,7 @@ internal sealed class MessageTable
     public int[]? Find(string name) => _messages.TryGetValue(name, out var message) ? message.Indexes : null;
 
     /// <summary>The name of the message at these indexes, or null if there is none.</summary>
-    public string? NameAt(int[] indexes) =>
-        _messages.FirstOrDefault(message => message.Value.Indexes.AsSpan().SequenceEqual(indexes)).Key ?? FallbackNameAt(indexes);
+    public string? NameAt(int[] indexes) => _messages.FirstOrDefault(message => message.Value.Indexes.AsSpan().SequenceEqual(indexes)).Key;
 
     /// <summary>The name of the message at these indexes in the fallback numbering, or null if there is none.</summary>
     public string? FallbackNameAt(int[] indexes) => _messages.FirstOrDefault(message => message.Value.Fallback.AsSpan().SequenceEqual(indexes)).Key;

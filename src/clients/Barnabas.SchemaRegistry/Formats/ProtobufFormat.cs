@@ -73,21 +73,19 @@ internal sealed class ProtobufReader<T>(MessageTable? messages) : IDeserializer<
         if (messages?.Find(_name) is not null && data.StartsWith(_prefix))
             return _parser.ParseFrom(data[_prefix.Length..]);
         var indexes = MessageIndexes.Read(ref data);
-        if (messages is null || IsCountedWithMapEntries(messages, indexes))
+        if (messages is null)
             return _parser.ParseFrom(data);
-        var found = messages.NameAt(indexes) ?? throw new InvalidDataException("the message indexes match no message in the schema");
+        var fallback = IsCountedWithMapEntries(messages, indexes) ? _name : messages.FallbackNameAt(indexes);
+        var found = messages.NameAt(indexes) ?? fallback ?? throw new InvalidDataException("the message indexes match no message in the schema");
         if (found == _name)
             return _parser.ParseFrom(data);
-        var advice = messages.FallbackNameAt(indexes) == _name ? ". If its producer counts map entry types differently, deserialize without a registry" : "";
+        var advice = fallback == _name ? ". If its producer counts map entry types differently, deserialize without a registry" : "";
         throw new InvalidDataException($"the message type is {found}, not {_name}{advice}");
     }
 
     // Confluent's .NET serializer writes the indexes of its generated class, even if the registered schema has no entry types.
     private bool IsCountedWithMapEntries(MessageTable table, int[] indexes) =>
-        table.HasMapSyntax
-        && table.Find(_name) is [var outermost, ..]
-        && outermost == indexes[0]
-        && (table.FallbackNameAt(indexes) == _name || indexes.AsSpan().SequenceEqual(_indexesAfterMap));
+        table.HasMapSyntax && table.Find(_name) is [var outermost, ..] && outermost == indexes[0] && indexes.AsSpan().SequenceEqual(_indexesAfterMap);
 }
 
 internal static class MessageDescriptors

@@ -239,6 +239,63 @@ public sealed class CommitRuleTests
             Assert.Equal(["0", "1", "2"], await ReadSharedAsync(scenario));
         });
 
+    [Theory, InlineData(false), InlineData(true)]
+    public Task A_share_consumer_accepts_no_record_that_its_loop_has_not_reached(bool commits) => GatewayScenario.RunAsync(new(), async scenario =>
+        {
+            await ProduceAsync(scenario, 3, "orders");
+            await using var consumer = new ShareConsumer<string?, string>(scenario.ConsumerOptions, environment: scenario.Environment);
+            consumer.Subscribe("orders");
+            Assert.Contains(await consumer.PollAsync(TimeSpan.FromMinutes(1)), static job => job.Record.Value == "0");
+            if (commits)
+                await consumer.CommitAsync();
+            Assert.Equal([("1", 1), ("2", 1)], (await consumer.PollAsync(PollTimeout)).Select(static job => (job.Record.Value, (int)job.DeliveryCount)));
+            Assert.Empty(await consumer.PollAsync(TimeSpan.FromMinutes(1)));
+        });
+
+    [Theory]
+    [InlineData("polls", false, null), InlineData("polls", true, null), InlineData("replaces the producer", true, null), InlineData("reads all", true, null)]
+    [InlineData("seeks", false, 10L), InlineData("seeks", true, 10L), InlineData("repeats", true, 20L), InlineData("commits", true, 20L)]
+    public Task A_transaction_does_not_skip_the_input_of_an_aborted_one(string recovery, bool hasSentOffsets, long? expected) =>
+        GatewayScenario.RunAsync(new(), async scenario =>
+        {
+            await ProduceAsync(scenario, 20, "orders");
+            await using var consumer = scenario.NewConsumer(scenario.ConsumerOptions with { MaxPollRecords = 10, EnableAutoCommit = false });
+            await using var first = scenario.NewProducer(scenario.ProducerOptions with { TransactionalId = "invoices" });
+            await using var second = scenario.NewProducer(first.Options);
+            var producer = recovery == "replaces the producer" ? second : first;
+            await first.InitTransactionsAsync();
+            consumer.Subscribe("orders");
+            var records = await consumer.PollAsync(TimeSpan.FromMinutes(1));
+            first.BeginTransaction();
+            if (hasSentOffsets)
+                await first.SendOffsetsToTransactionAsync(records.NextOffsets(), consumer.GroupMetadata);
+            await (producer == first ? first.AbortTransactionAsync() : second.InitTransactionsAsync());
+
+            if (recovery == "seeks")
+                consumer.Seek(Orders, 0);
+            else if (recovery == "repeats")
+                await CommitAsync();
+            else if (recovery == "commits")
+                await consumer.CommitAsync();
+            records = recovery == "reads all" ? [await consumer.ReadAllAsync().FirstAsync()] : await consumer.PollAsync(TimeSpan.FromMinutes(1));
+            if (expected is null)
+                Assert.Contains(
+                    "such as orders-0 offset 0.",
+                    (await Assert.ThrowsAsync<InvalidOperationException>(CommitAsync)).Message,
+                    StringComparison.Ordinal
+                );
+            else
+                await CommitAsync();
+            Assert.Equal(expected, (await consumer.CommittedAsync([Orders]))[Orders]?.Offset);
+
+            async Task CommitAsync()
+            {
+                producer.BeginTransaction();
+                await producer.SendOffsetsToTransactionAsync(records.NextOffsets(), consumer.GroupMetadata);
+                await producer.CommitTransactionAsync();
+            }
+        });
+
     private static async Task ProduceAsync(GatewayScenario scenario, int count, params string[] topics)
     {
         await using var producer = scenario.NewProducer();

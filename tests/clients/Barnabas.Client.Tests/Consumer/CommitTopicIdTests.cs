@@ -83,6 +83,30 @@ public sealed class CommitTopicIdTests
         });
     }
 
+    [Fact]
+    public Task Records_of_a_deleted_topic_are_not_committed_after_its_successor_has_been_read() => GatewayScenario.RunAsync(new(), async scenario =>
+        {
+            await using var producer = scenario.NewProducer();
+            await using var admin = scenario.NewAdmin();
+            await using var consumer = scenario.NewConsumer(scenario.ConsumerOptions with { EnableAutoCommit = false });
+            await producer.ProduceAsync(new(Orders.Topic, null, "old"));
+            consumer.Subscribe(Orders.Topic);
+            var old = await consumer.PollAsync(TimeSpan.FromMinutes(1));
+            await admin.DeleteTopicsAsync([Orders.Topic]);
+            await admin.CreateTopicsAsync([new NewTopic { Name = Orders.Topic }]);
+            await scenario.WaitAsync(1);
+            await producer.ProduceAsync(new(Orders.Topic, null, "new"));
+            var current = await consumer.PollAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal("new", Assert.Single(current).Value);
+
+            await consumer.CommitAsync(old[0]);
+            consumer.CommitInBackground(old.NextOffsets());
+            await consumer.CommitAsync(old.NextOffsets());
+            Assert.Null((await consumer.CommittedAsync([Orders]))[Orders]);
+            await consumer.CommitAsync(current.NextOffsets());
+            Assert.Equal(1, (await consumer.CommittedAsync([Orders]))[Orders]?.Offset);
+        });
+
     private async Task<Consumer<object?, string?>> StartAsync(MockBroker mock, bool autoCommit, Func<ErrorCode> nextError)
     {
         mock.WithTopic(Orders.Topic, 1).WithTopic(Other.Topic, 1);

@@ -66,6 +66,25 @@ public sealed class UnobservedFailureTests
         });
 
     [Fact]
+    public Task A_flush_reports_its_callers_failure_although_another_caller_has_flushed() => GatewayScenario.RunAsync(new(), async scenario =>
+        {
+            await using var producer = await StartAsync(scenario);
+            var caller = EnqueueAndFlushLaterAsync();
+            await Assert.ThrowsAsync<ProduceException>(() => producer.FlushAsync());
+            await producer.EnqueueAsync(new("orders", null, "delivered"));
+            await producer.FlushAsync();
+            await caller;
+
+            async Task EnqueueAndFlushLaterAsync()
+            {
+                await producer.EnqueueAsync(Keyless);
+                await scenario.WaitAsync(10);
+                await Assert.ThrowsAsync<ProduceException>(() => producer.FlushAsync());
+                await producer.FlushAsync();
+            }
+        });
+
+    [Fact]
     public Task A_failure_fails_the_flush_of_its_own_transaction_only() => GatewayScenario.RunAsync(new(), async scenario =>
         {
             await using var producer = await StartAsync(scenario, transactionalId: "payments");

@@ -133,10 +133,27 @@ public sealed partial class JsonShapeTests
         Assert.Equal(new() { DeviceId = 7 }, Read<Settable>("""{"deviceId":7}"""));
         Assert.Equal(new() { DeviceId = 7 }, Read<Settable>("""{"deviceId":7,"motorTemperature":0,"removed":1}"""));
         Assert.Equal(new(7, 1, null), Read<Measurement>("""{"deviceId":7,"motorTemperature":1,"added":{}}"""));
-        Assert.Equal(new(), Read<Optional>("""{"id":2}"""));
+        Assert.Equal(new(), Read<Optional>("""{"id":2,"lastError":null}"""));
         Assert.Equal(new(), Read(Deserializers.Json(Shapes.Default.Initialized), "{}"));
         Assert.Equal(0, Read<Tolerant>("""{"id":2}""").DeviceId);
         Assert.Equal(0, Read<Sparse>("{}").Count);
+    }
+
+    [Fact]
+    public void A_record_without_any_member_of_an_optional_type_is_rejected()
+    {
+        foreach (var deserializer in (IDeserializer<Optional?>[])[Deserializers.For<Optional?>(), Deserializers.Json(Shapes.Default.Optional)])
+        {
+            foreach (var json in (string[])["""{"payload":{"deviceId":7},"id":[1]}""", $$"""{"{{new string('x', 200)}}":1}"""])
+                Assert.Contains(
+                    "only unknown members",
+                    Assert.Throws<SerializationException>(() => Read(deserializer, json)).Message,
+                    StringComparison.Ordinal
+                );
+            Assert.Equal(new(7), Read(deserializer, """{"payload":{},"device\u005Fid":7}"""));
+            Assert.Equal(new(), Read(deserializer, "{}"));
+            Assert.Null(Read(deserializer, "null"));
+        }
     }
 
     [Fact]

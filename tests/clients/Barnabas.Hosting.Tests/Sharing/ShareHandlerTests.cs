@@ -239,9 +239,14 @@ public sealed class ShareHandlerTests
             );
         });
 
-    [Fact]
-    public Task Handler_that_may_not_read_the_start_of_a_new_group_waits_instead_of_skipping_the_backlog() => ShareService.RunAsync(1, async service =>
+    [Theory, InlineData(false), InlineData(true)]
+    public Task Handler_that_may_not_read_the_settings_of_its_group_waits_instead_of_skipping_records(bool hasOffsets) =>
+        ShareService.RunAsync(1, async service =>
         {
+            if (hasOffsets)
+                await service.AdministerAsync(admin =>
+                    admin.AlterShareGroupOffsetsAsync("workers", new Dictionary<TopicPartition, long> { [new("jobs", 0)] = 0 })
+                );
             await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.Read);
             await service.RunInstanceAsync(
                 new(),
@@ -257,10 +262,10 @@ public sealed class ShareHandlerTests
         });
 
     [Fact]
-    public Task Handler_that_may_not_read_any_configuration_runs_once_it_may_join_a_group_that_has_offsets() => ShareService.RunAsync(1, async service =>
+    public Task Handler_that_may_not_read_the_broker_configuration_runs_once_it_may_join_its_group() => ShareService.RunAsync(1, async service =>
         {
-            await service.AdministerAsync(admin => admin.AlterShareGroupOffsetsAsync("workers", new Dictionary<TopicPartition, long> { [new("jobs", 0)] = 0 }));
             await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.Describe);
+            await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.AlterConfigs);
             await AddAclAsync(service, ResourceType.Cluster, "kafka-cluster", AclOperation.All);
             await AddAclAsync(service, ResourceType.Cluster, "kafka-cluster", AclOperation.DescribeConfigs, isAllowed: false);
             await service.RunInstanceAsync(

@@ -108,6 +108,13 @@ public sealed partial class ShareConsumer<TKey, TValue>
     {
         if (!IsImplicit)
             return;
+        foreach (var unread in _polled?.Unread ?? [])
+        {
+            if (_delivered.Remove((unread.Record.TopicPartition, unread.Record.Offset), out var delivery))
+                _undelivered.Enqueue(delivery);
+        }
+
+        _polled = null;
         foreach (var delivery in _delivered.Values)
         {
             if (delivery != except)

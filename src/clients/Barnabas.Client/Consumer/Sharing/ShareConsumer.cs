@@ -36,6 +36,7 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
 
     // The record that the body of a ReadAllAsync loop is processing.
     private ShareDelivery? _current;
+    private PolledRecords<ShareConsumeResult<TKey, TValue>>? _polled;
     private int _loops;
     private bool _isRenewing;
     private bool _isSubscribed;
@@ -90,8 +91,8 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
     }
 
     /// <summary>
-    /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. In implicit mode, accepts the records of the previous poll. After a
-    /// renewal, returns only the renewed records.
+    /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. In implicit mode, accepts the records of the previous poll, but
+    /// returns those again that a <c>foreach</c> over them did not reach. After a renewal, returns only the renewed records.
     /// </summary>
     /// <param name="timeout">How long to wait for the first record. The time of an asynchronous deserializer is additional.</param>
     /// <param name="cancellationToken">Cancels the poll without losing records.</param>
@@ -128,7 +129,7 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
 
         foreach (var result in results)
             Deliver(result);
-        return results;
+        return _polled = new(results);
     }
 
     /// <summary>Acknowledges a record from the last poll in explicit mode. The acknowledgement can be changed until the next poll or commit sends it.</summary>

@@ -11,12 +11,11 @@ internal static class ShareGroupConfigs
     /// <summary>The lowest delivery limit that a broker allows.</summary>
     public const int MinDeliveryLimit = 2;
 
-    private const string OffsetResetName = "share.auto.offset.reset";
     private const string DeliveryLimit = "share.delivery.count.limit";
 
     /// <summary>Stores the options that are settings of the group, unless it has them or they are a broker's defaults.</summary>
     /// <exception cref="KafkaException">
-    /// The group lacks a setting that the client may not set, or its start is still open and cannot be read. Retriable if the cluster is unreachable.
+    /// The group lacks a setting that the client may not set, or the client may not read it. Retriable if the cluster is unreachable.
     /// </exception>
     public static async Task StoreAsync(ConsumerOptions options, ClientEnvironment environment, ILogger logger, CancellationToken cancellationToken)
     {
@@ -27,7 +26,7 @@ internal static class ShareGroupConfigs
         try
         {
             if (options.AutoOffsetReset != OffsetReset.Latest)
-                await SetIfAbsentAsync(OffsetResetName, options.AutoOffsetReset.Name);
+                await SetIfAbsentAsync("share.auto.offset.reset", options.AutoOffsetReset.Name);
             if (options.IsolationLevel == IsolationLevel.ReadCommitted)
                 await SetIfAbsentAsync("share.isolation.level", "read_committed");
         }
@@ -38,19 +37,13 @@ internal static class ShareGroupConfigs
 
         async Task SetIfAbsentAsync(string name, string value)
         {
-            var entry = await ReadAsync(admin, group, name, cancellationToken);
-            if (entry is null && name == OffsetResetName && !await HasStartedAsync(admin, group.Name, cancellationToken))
-            {
-                throw new KafkaException(
+            var entry = await ReadAsync(admin, group, name, cancellationToken)
+                ?? throw new KafkaException(
                     ErrorCode.GroupAuthorizationFailed,
-                    $"Failed to read {name} of the new share group {group.Name}, which might skip the existing records. Allow DescribeConfigs on the group, "
-                        + "or set AutoOffsetReset to Latest to accept the group's setting."
+                    $"Failed to read {name} of share group {group.Name}, which might skip records or deliver aborted ones. Allow DescribeConfigs on the group. "
+                        + "To accept the group's settings unseen, set AutoOffsetReset to Latest and IsolationLevel to ReadUncommitted."
                 );
-            }
-
-            if (entry is null)
-                ShareLogMessages.GroupConfigUnknown(logger, name, group.Name, value);
-            if (entry?.Value is not { } actual || value.Equals(actual, StringComparison.OrdinalIgnoreCase))
+            if (entry.Value is not { } actual || value.Equals(actual, StringComparison.OrdinalIgnoreCase))
                 return;
             if (entry.Source == ConfigEntrySource.DynamicGroupConfig)
             {
@@ -100,13 +93,6 @@ internal static class ShareGroupConfigs
             return null;
         var features = await admin.DescribeFeaturesAsync(cancellationToken: cancellationToken);
         return features.Finalized.GetValueOrDefault("share.version").Highest >= 2 ? entry.Value.Trim() : null;
-    }
-
-    private static async Task<bool> HasStartedAsync(AdminClient admin, string group, CancellationToken cancellationToken)
-    {
-        var partitions = new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null };
-        var offsets = (await admin.ListShareGroupOffsetsAsync(partitions, cancellationToken: cancellationToken))[group];
-        return offsets.Error?.ErrorCode != ErrorCode.GroupIdNotFound && offsets.Value.Values.Any(static offset => offset.StartOffset >= 0);
     }
 
     /// <summary>Returns a setting, or null if the broker does not have it or denies access to it.</summary>

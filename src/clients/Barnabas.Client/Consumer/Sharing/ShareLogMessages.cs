@@ -4,13 +4,6 @@ namespace Barnabas.Client.Consumer.Sharing;
 
 internal static partial class ShareLogMessages
 {
-    [LoggerMessage(
-        170,
-        LogLevel.Warning,
-        "Failed to read {Name} of share group {Group}, which should be {Value}. Joining with the group's setting. Allow DescribeConfigs on the group."
-    )]
-    public static partial void GroupConfigUnknown(ILogger logger, string name, string group, string value);
-
     [LoggerMessage(173, LogLevel.Information, "Set {Name}={Value} for share group {Group}, as the consumer options specify.")]
     public static partial void GroupConfigSet(ILogger logger, string name, string value, string group);
 

@@ -15,6 +15,8 @@ internal sealed partial class TransactionManager
     // Completes when no commit or abort is in progress. Created by a closing producer.
     private TaskCompletionSource? _endCallsReturned;
 
+    public ConsumedOffsets Consumed { get; } = new();
+
     /// <summary>Obtains the producer id and fences any previous producer with this transactional id.</summary>
     public async Task InitAsync(CancellationToken cancellationToken)
     {
@@ -27,6 +29,7 @@ internal sealed partial class TransactionManager
         }
 
         await InitProducerIdAsync(null, cancellationToken);
+        Consumed.OnInitialized();
         lock (_gate)
             _phase = TransactionPhase.Ready;
     }
@@ -200,6 +203,7 @@ internal sealed partial class TransactionManager
         var isCommitted = hasStarted ? await EndAtCoordinatorAsync(isCommit, confirmsCommit, usesEpochBump, producer, cancellationToken) : isCommit;
         if (isInDoubt && !(usesEpochBump && hasStarted))
             await InitProducerIdAsync(producer, cancellationToken);
+        Consumed.OnEnded(isCommitted);
         lock (_gate)
         {
             transaction.IsCommitted = isCommitted;
