@@ -23,7 +23,7 @@ internal static partial class HostingLogMessages
     [LoggerMessage(5, LogLevel.Error, "Failed to send {TopicPartition} offset {Offset} to {DeadLetterTopic}: {Reason} Retrying.")]
     public static partial void DeadLetterFailed(ILogger logger, TopicPartition topicPartition, long offset, string deadLetterTopic, string reason);
 
-    [LoggerMessage(6, LogLevel.Error, "Failed to handle a batch of {Count} records at {TopicPartition} offset {Offset}. Retrying its records one at a time.")]
+    [LoggerMessage(6, LogLevel.Error, "Failed to handle a batch of {Count} records at {TopicPartition} offset {Offset}. Retrying it in two halves.")]
     public static partial void BatchSplit(ILogger logger, int count, TopicPartition topicPartition, long offset, Exception error);
 
     [LoggerMessage(7, LogLevel.Information, "A shutdown or rebalance interrupted {TopicPartition} offset {Offset}: {Reason} The record will be redelivered.")]

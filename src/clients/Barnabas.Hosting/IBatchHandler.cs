@@ -8,8 +8,8 @@ namespace Barnabas.Hosting;
 public interface IBatchHandler<TKey, TValue>
 {
     /// <summary>
-    /// Handles a batch. Its offsets can be committed once the task succeeds. If the task fails, the batch is retried. After its last attempt, each of
-    /// its records is passed as a batch of one, so that only the failing records are rejected.
+    /// Handles a batch. Its offsets can be committed once the task succeeds. If the task fails, the batch is retried. After its last attempt, it is
+    /// halved until each failing record is a batch of one, so that only those records are rejected.
     /// </summary>
     /// <param name="records">One or more consecutive records of one partition.</param>
     /// <param name="cancellationToken">Cancelled if the application stops or the partition is revoked; see <see cref="HandlerOptions.DrainTimeout"/>.</param>

@@ -352,6 +352,31 @@ public sealed class DispatcherTests
         Assert.Equal([1, 1, 2], RunAll().Select(call => call.Records.Count));
     }
 
+    [Theory, InlineData(0), InlineData(317), InlineData(499)]
+    public void A_failing_record_of_a_large_batch_is_found_by_halving_and_gets_all_attempts(int failing)
+    {
+        Create(new() { Attempts = 3 }, isBatched: true);
+        Add(First, new string('a', 500));
+        List<long> completed = [];
+        List<FailureAction> alone = [];
+        for (var calls = 1; Committable(First) < 500; calls++)
+        {
+            Assert.InRange(calls, 1, 23);
+            _now += TimeSpan.FromMinutes(1);
+            var call = Start();
+            var action = call.Records.Any(record => record.Id.Offset == failing) ? Fail(call) : (FailureAction?)null;
+            if (action is not null && call.Records.Count == 1)
+                alone.Add(action.Value);
+            if (action is FailureAction.Retry or FailureAction.Split)
+                continue;
+            completed.AddRange(call.Records.Select(static record => record.Id.Offset));
+            _dispatcher.Complete(call, _now);
+        }
+
+        Assert.Equal([FailureAction.Retry, FailureAction.Retry, FailureAction.Reject], alone);
+        Assert.Equal(Enumerable.Sequence(0L, 499, 1), completed);
+    }
+
     [Fact]
     public void Key_order_limits_and_commit_safety_hold_under_random_events()
     {

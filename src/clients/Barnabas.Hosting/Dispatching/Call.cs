@@ -44,7 +44,7 @@ internal enum FailureAction
     /// <summary>The call has ended without counting as an attempt, and the records are redelivered.</summary>
     Redeliver,
 
-    /// <summary>The call has ended, and each record of the batch gets its own call.</summary>
+    /// <summary>The call has ended, and each half of the batch gets its own call.</summary>
     Split,
 
     /// <summary>The call continues: the caller skips the record or sends it to a retry or dead letter topic, and then ends the call.</summary>

@@ -138,7 +138,8 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         var isOutage = kind == FailureKind.Outage;
         var (attempts, outages) = (Count(earlier?.Attempts, !isOutage), Count(earlier?.Outages, isOutage));
         var isFinal = !isOutage && (kind == FailureKind.NonRetriable || attempts >= options.Attempts || _deletedTopicIds.Contains(call.First.TopicId));
-        if (call.Records.Count > 1 && (isFinal || (isDeserialization && !isOutage)))
+        // A part of a failed batch gets one attempt, and only a single record gets all of them.
+        if (call.Records.Count > 1 && (isFinal || (!isOutage && (isDeserialization || call.First.PartSize is not null))))
         {
             if (End(call, now))
                 call.Queue.Split(call);
@@ -149,7 +150,7 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         {
             Outages = outages,
             IsNonRetriable = kind == FailureKind.NonRetriable,
-            IsIsolated = call.First.IsIsolated,
+            PartSize = call.First.PartSize,
             RetryAt = isFinal ? now : now + Backoff(attempts + outages),
         };
         if (isFinal)

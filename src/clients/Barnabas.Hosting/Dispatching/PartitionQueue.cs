@@ -92,7 +92,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         var pending = new PendingRecord(record, topicId, isKeyOrdered ? record.Key : [], _nextSequence++, now)
         {
             NotBefore = notBefore,
-            IsIsolated = delay is not null,
+            PartSize = delay is null ? null : 1,
         };
         if (_dropped.Remove(pending.Id, out var failure) && failure is null)
         {
@@ -104,7 +104,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         }
 
         pending.Failure = failure;
-        pending.IsIsolated |= failure is { IsIsolated: true };
+        pending.PartSize ??= failure?.PartSize;
         _window.Enqueue(pending);
         SizeBytes += pending.SizeBytes;
         if (pending.Lane is { } lane && _lastInLane.Remove(lane, out var previous))
@@ -144,7 +144,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
         if (!_ready.TryPeek(out var first, out _))
             return _retries.TryPeek(out _, out var next) ? next : TimeSpan.MaxValue;
-        var lingers = isBatched && _window.Count < options.MaxBatchSize && !IsFull && !first.IsIsolated;
+        var lingers = isBatched && _window.Count < options.MaxBatchSize && !IsFull && first.PartSize is null;
         return lingers ? first.AddedAt + options.MaxBatchWait : now;
     }
 
@@ -153,9 +153,10 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     {
         var last = _ready.Dequeue();
         List<PendingRecord> records = [last];
-        if (isBatched && !last.IsIsolated && last.Failure is not { IsFinal: true })
+        if (isBatched && last.Failure is not { IsFinal: true })
         {
-            while (records.Count < options.MaxBatchSize && last.NextInLane is { } next && next.Sequence < _startLimitSequence)
+            var size = last.PartSize ?? options.MaxBatchSize;
+            while (records.Count < size && last.NextInLane is { } next && next.Sequence < _startLimitSequence)
                 records.Add(last = next);
         }
 
@@ -201,8 +202,8 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     public void Split(Call call)
     {
         Calls--;
-        foreach (var record in call.Records)
-            record.IsIsolated = true;
+        var half = call.Records.Count / 2;
+        (call.First.PartSize, call.Records[half].PartSize) = (half, call.Records.Count - half);
         call.First.Failure = null;
         MakeReady(call.First);
     }

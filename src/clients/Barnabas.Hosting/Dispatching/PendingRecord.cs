@@ -33,8 +33,8 @@ internal sealed class PendingRecord(ConsumeResult<byte[]?, byte[]?> record, Uuid
 
     public PendingRecord? NextInLane { get; set; }
 
-    /// <summary>Whether the record is from a retry topic or was part of a failed batch, and is therefore passed to the handler as a batch of one.</summary>
-    public bool IsIsolated { get; set; }
+    /// <summary>The size of the part of a failed batch that begins with this record, or 1 for a record of a retry topic. Otherwise null.</summary>
+    public int? PartSize { get; set; }
 
     /// <summary>The failure of the last call that started with this record; null if there was none.</summary>
     public Failure? Failure { get; set; }
@@ -70,8 +70,8 @@ internal sealed record Failure(Exception Error, int Attempts, TimeSpan Since, bo
     /// <summary>Whether retry topics are bypassed.</summary>
     public bool IsNonRetriable { get; init; }
 
-    /// <summary>Whether the record stays a batch of one if it is fetched again.</summary>
-    public bool IsIsolated { get; init; }
+    /// <summary>The record's <see cref="PendingRecord.PartSize"/>, which it keeps if it is fetched again.</summary>
+    public int? PartSize { get; init; }
 
     /// <summary>The end of the backoff.</summary>
     public TimeSpan RetryAt { get; init; }
