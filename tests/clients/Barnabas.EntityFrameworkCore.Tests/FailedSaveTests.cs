@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 
@@ -216,6 +217,70 @@ public sealed class FailedSaveTests(PostgreSql server)
             await (commits ? transaction.CommitAsync() : SaveTests.AssertRemedyAsync(() => transaction.CommitAsync(), "rolled back before this retry"));
         }
         Assert.Equal(commits ? 1 : 0, await shop.CountAsync<OutboxMessage>());
+    }
+
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, false)]
+    public async Task An_own_retry_loop_does_not_store_a_record_without_the_change_of_its_first_attempt(bool isAmbient, bool addsFirst)
+    {
+        await using var shop = await CreateAsync(isAmbient ? Provider.PostgreSql : Provider.Sqlite, server);
+        await shop.InsertAsync(new Product { Id = 1 });
+        await using var scope = shop.BuildRelay().Services.CreateAsyncScope();
+        var (context, outbox) = Resolve(scope);
+        await AttemptAsync(commits: false);
+        await SaveTests.AssertRemedyAsync(() => AttemptAsync(commits: true), "rolled back before this retry");
+        context.ChangeTracker.Clear();
+        await AttemptAsync(commits: true);
+        Assert.Equal((1, "paid"), (await shop.CountAsync<OutboxMessage>(), (await context.Products.AsNoTracking().SingleAsync()).Name));
+
+        async Task AttemptAsync(bool commits)
+        {
+            using var ambient = isAmbient ? new TransactionScope(TransactionScopeAsyncFlowOption.Enabled) : null;
+            await using var transaction = isAmbient ? null : await context.Database.BeginTransactionAsync();
+            (await context.Products.SingleAsync()).Name = "paid";
+            await (commits || addsFirst ? outbox.AddAsync(Record("a paid")) : Task.CompletedTask);
+            await context.SaveChangesAsync();
+            if (!commits)
+                return;
+            ambient?.Complete();
+            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+        }
+    }
+
+    [Theory]
+    [InlineData("change, reload", false), InlineData("change, detach", false), InlineData("remove, reload", false), InlineData("add, detach", false)]
+    [
+        InlineData("change, refine", true),
+        InlineData("change, reload, refine", true),
+        InlineData("update, unmark", true),
+        InlineData("remove, unmark, refine", true)
+    ]
+    public async Task A_first_save_throws_if_the_change_before_its_record_was_discarded(string steps, bool isStored)
+    {
+        await using var shop = await CreateAsync(Provider.Sqlite, server);
+        await shop.InsertAsync(new Product { Id = 1 });
+        await using var scope = shop.BuildRelay().Services.CreateAsyncScope();
+        var (context, outbox) = Resolve(scope);
+        var product = steps.StartsWith("add", StringComparison.Ordinal) ? new() { Id = 2 } : await context.Products.SingleAsync();
+        foreach (var (index, step) in steps.Split(", ").Index())
+        {
+            if (step == "reload")
+                await context.Entry(product).ReloadAsync();
+            else if (step is "change" or "refine")
+                product.Name = step;
+            else
+                context.Entry(product).State = step switch
+                {
+                    "add" => EntityState.Added,
+                    "remove" => EntityState.Deleted,
+                    "update" => EntityState.Modified,
+                    "unmark" => EntityState.Unchanged,
+                    _ => EntityState.Detached,
+                };
+            await (index == 0 ? outbox.AddAsync(Record("a changed")) : Task.CompletedTask);
+        }
+
+        await (isStored ? context.SaveChangesAsync() : SaveTests.AssertRemedyAsync(() => context.SaveChangesAsync(), "A change of Product was discarded"));
+        Assert.Equal(isStored ? 1 : 0, await shop.CountAsync<OutboxMessage>());
     }
 
     [Fact]

@@ -183,14 +183,13 @@ internal sealed class PendingRows
         if (_outerRow is { AddedIn.IsCurrent: true, StoredIn.IsRolledBack: true })
             ReleaseOuterRow();
         _save?.Changes ??= new(_context);
-        // Changes cannot be detected at the end of the context.
-        if (_groups.Count == 0 && _save is null && _context.ChangeTracker.AutoDetectChangesEnabled)
-            _context.ChangeTracker.DetectChanges();
+        // This also detects the changes, which is impossible at the end of the context.
+        var preceding = _groups.Count == 0 && _save is null ? new PrecedingChanges(_context) : null;
         _context.Add(row);
         (_report, _addedWhileSending) = (report, _isSending ? row : null);
         _unsaved = new(_unsaved?.First ?? row, (_unsaved?.Count ?? 0) + 1);
         if (_groups is not [.., { AddedIn.IsCurrent: true }])
-            _groups.Add(new(new(_transactions)));
+            _groups.Add(new(new(_transactions)) { AddedAfter = preceding });
         _groups[^1].Rows.Add(row);
         // A committed transaction is still current while its TransactionCommitted interceptors run.
         _groups[^1].AddedIn.OnCommitted(_lastCommitted);
@@ -230,7 +229,13 @@ internal sealed class PendingRows
                 $"{Name} was not saved. It still has an outbox record for {stale.Topic} from a save or transaction that did not complete, and this save does "
                     + $"not repeat those changes, so the record may be untrue. {Remedy}"
             );
-        _save = new(this) { Changes = _groups.Count > 0 ? next.Value : null };
+        var saved = _groups.Count > 0 ? next.Value : null;
+        if (_groups is [{ SavedWith: null, Rows: [var first, ..] } group, ..] && group.AddedAfter?.FindDiscarded() is { } entity)
+            throw new UnsavedRowsException(
+                $"{Name} was not saved. A change of {entity} was discarded after an outbox record for {first.Topic} was added, so the record may be "
+                    + $"untrue. {Remedy}"
+            );
+        _save = new(this) { Changes = saved };
         CallingSaves.Value = [.. (CallingSaves.Value ?? []).Where(static save => save.IsOpen), _save];
     }
 
@@ -255,6 +260,7 @@ internal sealed class PendingRows
             return;
         }
         Refresh();
+        _retried?.OnAccepted();
         (_save, _isSending) = (null, false);
         // A SavedChanges interceptor may have added rows.
         _unsaved = _groups.Count > 0 ? new(_groups[0].Rows[0], _groups.Sum(static group => group.Rows.Count)) : null;

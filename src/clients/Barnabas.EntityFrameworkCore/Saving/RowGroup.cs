@@ -12,6 +12,9 @@ internal sealed class RowGroup(Attempt addedIn)
 
     public List<OutboxMessage> Rows { get; } = [];
 
+    /// <summary>The context's changes at the first row; null if that row was added during a save, or after other unsaved rows.</summary>
+    public PrecedingChanges? AddedAfter { get; init; }
+
     /// <summary>The changes of the last save that included the rows; null before the first save.</summary>
     public EntityChanges? SavedWith { get; set; }
 
