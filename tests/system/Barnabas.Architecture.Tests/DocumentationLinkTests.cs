@@ -31,8 +31,7 @@ public sealed partial class DocumentationLinkTests
     public void The_index_lists_every_page(string directory, string index)
     {
         var path = Path.GetFullPath(index, Docs);
-        var redirect = Path.Combine(Docs, "security-upgrade.md");
-        var listed = LinksOf(path).Select(link => link.Split('#')[0]).Append(path).Append(redirect);
+        var listed = LinksOf(path).Select(link => link.Split('#')[0]).Append(path);
         Assert.Empty(Directory.GetFiles(Path.Combine(Docs, directory), "*.md").Except(listed));
     }
 
@@ -44,6 +43,23 @@ public sealed partial class DocumentationLinkTests
 
         // Each table starts with a header and a separator. Further faults belong in docs/reference/limits.
         Assert.InRange(lines.Count(line => line.StartsWith('|')) - (2 * tables), 1, 50);
+    }
+
+    [Fact]
+    public void Every_guarantee_names_an_existing_test()
+    {
+        var rows = File.ReadLines(Path.Combine(Docs, "guarantees.md")).Where(line => line.StartsWith("| ", StringComparison.Ordinal));
+        var tests = rows.Select(row => row.Split('|')[^2].Trim(' ', '`')).Where(cell => cell != "test").Select(cell => cell.Split('/')).ToList();
+        var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "tests")).SelectMany(Directory.GetDirectories).ToList();
+        Assert.NotEmpty(tests);
+        Assert.All(
+            tests,
+            test =>
+            {
+                var project = projects.Single(path => Path.GetFileName(path) == $"Barnabas.{test[0]}.Tests");
+                Assert.NotEmpty(Directory.GetFiles(project, $"{test[1]}.cs", SearchOption.AllDirectories));
+            }
+        );
     }
 
     private static IEnumerable<string> Pages()
