@@ -5,6 +5,9 @@ namespace Barnabas.Interop.Tests.Security;
 /// <summary>Tests OAUTHBEARER with provider-issued tokens: ACLs apply to the token's subject, and a wrong secret fails.</summary>
 public sealed class OAuthClientTests
 {
+    // The start of a JWT. Its three letters alone can also occur inside a random ID, which has 22 characters.
+    private const string TokenText = @"(?<![\w-])eyJ|eyJ[\w-]{20}";
+
     // Client timeouts in seconds. Attempts with a wrong secret never succeed, so they use the shorter one.
     private const string TimeoutSeconds = "20";
     private const string FailureTimeoutSeconds = "3";
@@ -46,7 +49,7 @@ public sealed class OAuthClientTests
         var wrong = await Command.RunAsync(distribution.Tool("kafka-topics"), [.. Common("wrong-secret"), "--list"], null, environment);
         Assert.NotEqual(0, wrong.ExitCode);
         Assert.DoesNotContain("wrong-secret", wrong.Output + wrong.Error);
-        Assert.DoesNotContain("eyJ", node.Log);
+        Assert.DoesNotMatch(TokenText, node.Log);
     }
 
     [Fact]
@@ -195,7 +198,7 @@ public sealed class OAuthClientTests
         var denied = await client(node.Address, "denied", url, OAuthProvider.Secret);
         Assert.Contains("authoriz", denied.Output + denied.Error, StringComparison.OrdinalIgnoreCase);
         Assert.NotEqual(0, (await client(node.Address, "allowed", url, "wrong")).ExitCode);
-        Assert.DoesNotContain("eyJ", node.Log);
+        Assert.DoesNotMatch(TokenText, node.Log);
     }
 
     private sealed class OAuthNode : IAsyncDisposable
