@@ -23,11 +23,11 @@ public static class TestSeeds
     public static int[] Range(int count, params int[] regressions) => IsReplay ? [First] : [.. Enumerable.Range(First, Count(count)).Union(regressions)];
 
     /// <summary>
-    /// Like <see cref="Range"/>, for seeds that take seconds each. A run without the long scenarios has a quarter of the consecutive seeds, unless
-    /// BARNABAS_SEED_FACTOR is set.
+    /// Like <see cref="Range"/>, for seeds that take seconds each. A run without the long scenarios has an eighth of the consecutive seeds, and at least one,
+    /// unless BARNABAS_SEED_FACTOR is set.
     /// </summary>
     public static int[] SlowRange(int count, params int[] regressions) =>
-        Range(LongScenario.IsIncluded || Setting("BARNABAS_SEED_FACTOR") is not null ? count : (count + 3) / 4, regressions);
+        Range(LongScenario.IsIncluded || Setting("BARNABAS_SEED_FACTOR") is not null ? count : Math.Max(1, count / 8), regressions);
 
     /// <summary>Returns the length of a range that has the given length in <c>./test.sh --all</c>.</summary>
     public static int Count(int count) => IsReplay ? 1 : (int)(Setting("BARNABAS_SEEDS") ?? Math.Ceiling(count * Factor));

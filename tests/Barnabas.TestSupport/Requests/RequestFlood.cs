@@ -24,6 +24,9 @@ public sealed class RequestFlood(int brokerPort, int maxRequestBytes, int longSt
     /// <summary>Selects the APIs.</summary>
     public Func<ApiKey, bool> Includes { get; init; } = _ => true;
 
+    /// <summary>Whether the oldest version is sent too.</summary>
+    public bool SendsOldestVersion { get; init; } = true;
+
     /// <returns>The APIs that have arrays.</returns>
     public async Task<HashSet<ApiKey>> RunAsync(int port)
     {
@@ -33,7 +36,7 @@ public sealed class RequestFlood(int brokerPort, int maxRequestBytes, int longSt
         foreach (var served in (await versions.CallAsync(new ApiVersionsRequest(), 0)).ApiKeys.Where(served => Includes((ApiKey)served.ApiKey)))
         {
             var api = ApiCatalog.Get((ApiKey)served.ApiKey);
-            foreach (var version in new[] { served.MinVersion, served.MaxVersion }.Distinct())
+            foreach (var version in new[] { SendsOldestVersion ? served.MinVersion : served.MaxVersion, served.MaxVersion }.Distinct())
             {
                 await samples.CreateAsync(bystander);
                 foreach (var request in InflatedRequest.Of(api, version, samples, new string('x', longStringLength)))

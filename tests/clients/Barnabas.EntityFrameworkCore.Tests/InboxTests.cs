@@ -16,7 +16,7 @@ public sealed class InboxTests(PostgreSql server)
         return Task.CompletedTask;
     }
 
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
+    [Theory, LongScenarioData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     public async Task Each_group_handles_a_message_once_and_can_use_the_outbox_in_its_transaction(Provider provider)
     {
         await using var shop = await CreateAsync(provider, server);

@@ -7,7 +7,7 @@ namespace Barnabas.EntityFrameworkCore.Tests;
 
 public sealed class OrderTests(PostgreSql server)
 {
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
+    [Theory, LongScenarioData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     public async Task One_SaveChanges_keeps_the_order_of_the_calls(Provider provider)
     {
         await using var shop = await CreateAsync(provider, server);
@@ -26,7 +26,7 @@ public sealed class OrderTests(PostgreSql server)
         Assert.Equal(values, (await shop.ValuesAsync()).Distinct());
     }
 
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
+    [Theory, LongScenarioData(Provider.Sqlite), InlineData(Provider.PostgreSql), LongScenarioData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     public async Task Three_instances_send_each_record_once_and_each_key_in_order(Provider provider)
     {
         await using var shop = await CreateAsync(provider, server);

@@ -8,7 +8,7 @@ namespace Barnabas.EntityFrameworkCore.Tests;
 
 public sealed class RelayFailureTests(PostgreSql server)
 {
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
+    [Theory, InlineData(Provider.Sqlite), LongScenarioData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     public async Task A_row_that_the_broker_rejects_blocks_only_its_key_until_it_is_deleted(Provider provider)
     {
         await using var shop = await CreateAsync(provider, server);
@@ -49,7 +49,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         await Wait.UntilAsync(async () => (await HealthAsync(host)).Description!.Split("blocks its key").Length == 5);
     }
 
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
+    [Theory, LongScenarioData(Provider.Sqlite), InlineData(Provider.PostgreSql), LongScenarioData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     public async Task A_missing_topic_blocks_no_other_topic_and_is_sent_after_its_creation(Provider provider)
     {
         await using var shop = await CreateAsync(provider, server);

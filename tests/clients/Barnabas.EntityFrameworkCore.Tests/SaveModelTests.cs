@@ -19,7 +19,7 @@ public sealed partial class SaveModelTests(PostgreSql server)
         OutboxInsert,
     }
 
-    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), InlineData(Provider.MySql)]
+    [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql), InlineData(Provider.MariaDb), LongScenarioData(Provider.MySql)]
     [LongScenarioData(Provider.MySqlWithMySqlConnector)]
     public async Task Each_committed_event_is_sent_and_no_other(Provider provider)
     {

@@ -17,7 +17,7 @@ public sealed class MemoryBudgetTests
     private const int Partitions = 8;
     private const int RecordsPerPartition = 150;
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(2)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(2)];
 
     [Fact]
     public async Task Every_consumer_and_producer_of_every_cluster_gets_one_share()

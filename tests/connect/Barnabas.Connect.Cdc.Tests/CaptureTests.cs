@@ -7,7 +7,7 @@ public sealed class CaptureTests(Servers servers)
 {
     private const string SignalTable = "create table signals (id varchar(42) primary key, type varchar(32) not null, data varchar(2048));";
 
-    public static TheoryData<string> All => ["postgres", "mysql", "mariadb"];
+    public static TheoryData<string> All => LongScenario.IsIncluded ? ["postgres", "mysql", "mariadb"] : ["postgres", "mysql"];
 
     [Theory]
     [MemberData(nameof(All))]

@@ -101,7 +101,7 @@ public sealed class DdlParserTests
     [Fact]
     public void Mutated_statements_are_applied_and_stored_without_an_exception()
     {
-        foreach (var seed in TestSeeds.Range(150))
+        foreach (var seed in TestSeeds.SlowRange(150))
         {
             var (random, known, stored) = (new Random(seed), NoTables, new StoredDefinitions("", Scope.IsRead));
             var ddl = new RandomDdl(random, isMariaDb: seed % 2 == 0);

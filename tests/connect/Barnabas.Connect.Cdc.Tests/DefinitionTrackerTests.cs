@@ -12,7 +12,7 @@ public sealed class DefinitionTrackerTests
     [Fact]
     public async Task Rows_among_random_statements_get_their_own_columns_or_stop_the_task()
     {
-        foreach (var seed in TestSeeds.Range(400, 6944))
+        foreach (var seed in TestSeeds.SlowRange(400, 6944))
         {
             var run = new Run(seed);
             run.Server.HasUnknownClauses = true;
@@ -29,7 +29,7 @@ public sealed class DefinitionTrackerTests
     [Fact]
     public async Task Known_statements_on_read_tables_never_stop_the_task()
     {
-        foreach (var seed in TestSeeds.Range(400))
+        foreach (var seed in TestSeeds.SlowRange(400))
         {
             var run = new Run(seed, readsAll: true);
             run.Server.Create("a");

@@ -105,7 +105,7 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
     }
 
     [Theory]
-    [MemberData(nameof(MySqlTests.Both), MemberType = typeof(MySqlTests))]
+    [MemberData(nameof(MySqlTests.SlowBoth), MemberType = typeof(MySqlTests))]
     public async Task Changes_without_row_events_are_reported_and_copied_on_request(string server)
     {
         (string Table, string Statement)[] changes =
@@ -229,7 +229,7 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
     }
 
     [Theory]
-    [MemberData(nameof(MySqlTests.Both), MemberType = typeof(MySqlTests))]
+    [MemberData(nameof(MySqlTests.SlowBoth), MemberType = typeof(MySqlTests))]
     public async Task A_migration_does_not_wait_for_the_end_of_a_snapshot(string server)
     {
         const int Rows = 400;

@@ -6,6 +6,8 @@ public sealed class MySqlTests(Servers servers)
 
     public static TheoryData<string> Both => ["mysql", "mariadb"];
 
+    public static TheoryData<string> SlowBoth => LongScenario.IsIncluded ? Both : ["mariadb"];
+
     [Theory]
     [MemberData(nameof(Both))]
     public async Task Values_are_equal_in_the_snapshot_and_the_stream(string server)

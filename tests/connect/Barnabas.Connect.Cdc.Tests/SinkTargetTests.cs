@@ -61,7 +61,7 @@ public sealed class SinkTargetTests(Servers servers) : IAsyncLifetime
 
     [Theory]
     [InlineData("postgres")]
-    [InlineData("mariadb")]
+    [LongScenarioData("mariadb")]
     [LongScenarioData("mysql")]
     public async Task A_table_that_is_captured_into_the_input_is_rejected_even_if_errors_are_tolerated(string server)
     {

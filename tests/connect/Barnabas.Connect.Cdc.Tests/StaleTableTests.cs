@@ -310,7 +310,7 @@ public sealed class StaleTableTests(Servers servers)
     }
 
     [Theory]
-    [MemberData(nameof(MySqlTests.Both), MemberType = typeof(MySqlTests))]
+    [MemberData(nameof(MySqlTests.SlowBoth), MemberType = typeof(MySqlTests))]
     public async Task A_cascading_foreign_key_is_reported_until_it_is_dropped(string server)
     {
         var database = await servers.CreateAsync(server, Table + Child("deleted", "on delete cascade") + Child("plain", "on delete restrict"));

@@ -17,7 +17,7 @@ public sealed class TopicNameTests(Servers servers)
 
     [Theory]
     [InlineData("postgres", true)]
-    [InlineData("postgres", false)]
+    [LongScenarioData("postgres", false)]
     [InlineData("mariadb", false)]
     public async Task A_collision_fails_the_task_and_its_remedy_fills_distinct_topics(string server, bool existsAtStart)
     {

@@ -28,8 +28,17 @@ public sealed class BatchModelTests(PostgreSql postgres, MySqlServer mySql) : ID
 
     private readonly string _directory = Directory.CreateTempSubdirectory("barnabas-batch-").FullName;
 
-    public static MatrixTheoryData<string, string> Tables =>
-        new(["postgresql", "mysql", "sqlite"], ["plain", "collated", "unique", "cascade", "restrict", "tree", "trigger"]);
+    private static readonly string[] Databases = ["postgresql", "mysql", "sqlite"];
+    private static readonly string[] TableKinds = ["plain", "collated", "unique", "cascade", "restrict", "tree", "trigger"];
+
+    // A run without the long scenarios has each kind of table in one database.
+    public static TheoryData<string, string> Tables =>
+        [
+            .. from database in Databases.Index()
+            from kind in TableKinds.Index()
+            where LongScenario.IsIncluded || kind.Index % Databases.Length == database.Index
+            select (database.Item, kind.Item),
+        ];
 
     [Theory]
     [MemberData(nameof(Tables))]

@@ -25,9 +25,15 @@ public sealed class HorizonModelTests(PostgreSql postgreSql, MySqlServer mySql)
     private static readonly string[] Modes = ["incrementing", "timestamp", "timestamp+incrementing"];
     private static readonly string[] Sources = ["t", "p", "v", "query"];
 
-    // Four consecutive seeds read each kind of source in each mode.
+    // Four consecutive seeds read each kind of source in each mode. A run without the long scenarios reads each kind in one mode.
     public static TheoryData<bool, string, int> Cases =>
-        [.. from isPostgreSql in (bool[])[true, false] from mode in Modes from seed in TestSeeds.Range(4) select (isPostgreSql, mode, seed)];
+        [
+            .. from isPostgreSql in (bool[])[true, false]
+            from mode in Modes
+            from seed in TestSeeds.Range(4)
+            where LongScenario.IsIncluded || mode == Modes[seed % Modes.Length]
+            select (isPostgreSql, mode, seed),
+        ];
 
     [Theory]
     [MemberData(nameof(Cases))]

@@ -9,7 +9,7 @@ public sealed class RecreatedTargetTests
 
     [Theory]
     [InlineData(false, true)]
-    [InlineData(true, true)]
+    [LongScenarioData(true, true)]
     [InlineData(true, false)]
     public async Task A_recreated_remote_topic_is_copied_again(bool exactlyOnce, bool whileStopped)
     {

@@ -66,7 +66,7 @@ public sealed class RejectedRecordTests
 
     [Theory]
     [InlineData(CompressionType.Zstd, "true")]
-    [InlineData(CompressionType.Gzip, "false")]
+    [LongScenarioData(CompressionType.Gzip, "false")]
     public async Task A_compressed_record_above_the_producers_buffer_arrives_compressed(CompressionType codec, string forwards)
     {
         await using var flow = await TestFlow.CreateAsync();

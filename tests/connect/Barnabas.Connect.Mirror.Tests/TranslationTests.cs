@@ -21,7 +21,7 @@ public sealed class TranslationTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongScenarioData(true)]
     public async Task Every_offset_translates_to_the_next_record_across_markers_aborts_and_restarts(bool exactlyOnce)
     {
         await using var flow = await CreateAsync(exactlyOnce);

@@ -18,7 +18,7 @@ public abstract class RandomRecordTests(string converter, SchemaRegistry.SchemaT
     [Fact]
     public async Task A_random_record_survives_a_round_trip()
     {
-        foreach (var seed in TestSeeds.Range(40))
+        foreach (var seed in TestSeeds.SlowRange(40))
         {
             var random = new Random(seed);
             var (schema, next) = StructOf(random, $"R{seed}", seed % 10 == 0 ? 1000 : random.Next(1, 12), depth: seed % 10 == 0 ? 2 : 0);

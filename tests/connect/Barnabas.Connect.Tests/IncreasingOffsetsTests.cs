@@ -174,7 +174,7 @@ public sealed class IncreasingOffsetsTests
     [InlineData("/id")]
     public void Random_responses_deliver_at_least_the_records_above_the_highest_value_and_repeat_none(string? idField)
     {
-        foreach (var seed in TestSeeds.Range(200))
+        foreach (var seed in TestSeeds.SlowRange(200))
         {
             var random = new Random(seed);
             var (hasTies, hasLate, isDescending, hasRestarts, hasWindow, isVolatile) = (Toss(), Toss(), Toss(), Toss(), Toss(), Toss());

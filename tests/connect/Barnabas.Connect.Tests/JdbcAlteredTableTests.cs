@@ -8,9 +8,9 @@ namespace Barnabas.Connect.Tests;
 public sealed class JdbcAlteredTableTests(PostgreSql server)
 {
     [Theory]
-    [InlineData("insert")]
+    [LongScenarioData("insert")]
     [InlineData("upsert")]
-    [InlineData("update")]
+    [LongScenarioData("update")]
     public async Task Sink_converts_values_to_the_new_column_type(string mode)
     {
         var (url, database) = await server.CreateDatabaseAsync();

@@ -58,7 +58,7 @@ public sealed class JdbcBlameTests(PostgreSql server)
     public async Task Only_invalid_records_are_rejected()
     {
         var (url, database) = await server.CreateDatabaseAsync();
-        foreach (var seed in TestSeeds.Range(25))
+        foreach (var seed in TestSeeds.SlowRange(25))
         {
             TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
             var (random, fault) = (new Random(seed), Faults[seed % Faults.Length]);

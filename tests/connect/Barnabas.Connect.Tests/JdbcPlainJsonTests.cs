@@ -398,7 +398,7 @@ public sealed class JdbcPlainJsonTests(PostgreSql server) : IDisposable
         var (url, database) = await CreateAsync("create domain nine as int default 9; create function seven() returns int language sql as 'select 7'");
         await using var sqlite = new SqliteConnection($"Data Source={_file};Pooling=false");
         await sqlite.OpenAsync(TestContext.Current.CancellationToken);
-        foreach (var seed in TestSeeds.Range(6))
+        foreach (var seed in TestSeeds.SlowRange(6))
         {
             TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
             var (b, d) = seed % 3 == 0 ? ("seven()", "nine") : ("7", "int default (4 + 5)");

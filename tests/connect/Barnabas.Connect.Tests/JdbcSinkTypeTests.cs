@@ -138,9 +138,9 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
     ];
 
     [Theory]
-    [InlineData("insert")]
+    [LongScenarioData("insert")]
     [InlineData("upsert")]
-    [InlineData("update")]
+    [LongScenarioData("update")]
     public async Task Values_are_converted_to_the_column_type_or_rejected(string mode)
     {
         var (url, database) = await server.CreateDatabaseAsync();

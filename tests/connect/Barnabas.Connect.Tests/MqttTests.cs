@@ -39,7 +39,7 @@ public sealed class MqttTests
 
     [Theory]
     [InlineData("mqtt.version", "5")]
-    [InlineData("mqtt.version", "3.1.1")]
+    [LongScenarioData("mqtt.version", "3.1.1")]
     public async Task Messages_published_while_the_worker_is_down_are_delivered_after_a_restart(string key, string value)
     {
         await using var server = await MqttServer.StartAsync();

@@ -9,7 +9,7 @@ public sealed class RestoreTests
 {
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [LongScenarioData(false)]
     public async Task Connectors_continue_from_the_restored_offsets_and_sinks_report_that(bool isDistributed)
     {
         var folder = Directory.CreateTempSubdirectory("barnabas-restore-");

@@ -27,7 +27,7 @@ public sealed class WorkerGroupTests : IAsyncLifetime
     [Theory]
     [InlineData("sessioned")]
     [LongScenarioData("compatible")]
-    [InlineData("eager")]
+    [LongScenarioData("eager")]
     public async Task The_work_is_shared_by_two_workers_and_taken_over_when_one_leaves(string protocol)
     {
         var first = await JoinAsync(("connect.protocol", protocol));

@@ -117,9 +117,12 @@ public sealed class ClusterTests
         await console.Broker.DisposeAsync();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         stop.CancelAfter(TimeSpan.FromMinutes(2));
-        HttpResponseMessage answer;
-        do answer = await console.SendAsync("/api/cluster");
-        while (answer.IsSuccessStatusCode && !stop.IsCancellationRequested);
+        var answer = await console.SendAsync("/api/cluster");
+        while (answer.IsSuccessStatusCode && !stop.IsCancellationRequested)
+        {
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+            answer = await console.SendAsync("/api/cluster");
+        }
         Assert.Equal(HttpStatusCode.BadGateway, answer.StatusCode);
         Assert.Contains("Connection refused", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }

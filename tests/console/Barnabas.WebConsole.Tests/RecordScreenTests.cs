@@ -121,7 +121,7 @@ public sealed class RecordScreenTests
         [
             .. Paths.Concat(["$.a >= 7", "$.a < 7", "$.a != false", "$[''] == ''", "$['']", "$.a.a.a"]).Select(path => new JsonPathFilter(path)),
         ];
-        foreach (var seed in TestSeeds.Range(5))
+        foreach (var seed in TestSeeds.SlowRange(5))
         {
             var random = new Random(seed);
             foreach (var json in Enumerable.Range(0, 2000).Select(_ => Space() + Members(0)))

@@ -10,7 +10,7 @@ namespace Barnabas.Registry.Tests;
 
 public sealed class FencingTests
 {
-    public static TheoryData<int> Seeds() => [.. TestSeeds.Range(1, regressions: [2, 3])];
+    public static TheoryData<int> Seeds() => [.. TestSeeds.Range(LongScenario.IsIncluded ? 1 : 0, regressions: [2, 3])];
 
     [Theory]
     [MemberData(nameof(Seeds))]

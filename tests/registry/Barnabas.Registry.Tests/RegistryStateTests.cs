@@ -13,6 +13,7 @@ public sealed class RegistryStateTests
     private readonly RegistryState _state = new("BACKWARD");
 
     [Fact]
+    [LongScenario]
     public void Many_subjects_that_share_a_schema_and_a_reference_are_deleted_without_scans()
     {
         var target = new SchemaVersion("common", 1, 1, Text);

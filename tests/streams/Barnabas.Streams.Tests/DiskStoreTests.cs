@@ -41,10 +41,11 @@ public sealed class DiskStoreTests : IDisposable
     {
         var random = new Random(seed);
         using IEngineEntries model = new MemoryEntries();
-        foreach (var restored in (int[])[120_000, 10, 20_000])
+        var scale = LongScenario.IsIncluded ? 4 : 1;
+        foreach (var restored in (int[])[30_000 * scale, 10, 5_000 * scale])
         {
             using var disk = Open(Orders with { MemoryBytes = budget });
-            for (var change = 0; change < restored + 40_000; change++)
+            for (var change = 0; change < restored + (10_000 * scale); change++)
             {
                 var key = NewKey();
                 var value = random.Next(5) == 0 ? null : random.GetItems<byte>([1, 2], random.Next(4) * 120);
@@ -58,7 +59,7 @@ public sealed class DiskStoreTests : IDisposable
                     disk.Put(key, value, change);
                 }
                 model.Load(key, value, change);
-                if (random.Next(15_000) > 0)
+                if (random.Next(3_750 * scale) > 0)
                     continue;
                 byte[] from = [.. NewKey(), 0],
                     end = [.. from[..^1], (byte)'b'];

@@ -52,7 +52,7 @@ public sealed class FailureTests
     }
 
     [Theory]
-    [InlineData(StreamsGroupProtocol.Streams)]
+    [LongScenarioData(StreamsGroupProtocol.Streams)]
     [InlineData(StreamsGroupProtocol.Classic)]
     public async Task ShutdownApplication_stops_all_instances(StreamsGroupProtocol protocol)
     {

@@ -10,7 +10,7 @@ public sealed class RangeReadTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("barnabas-stores-").FullName;
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(2)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(2)];
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

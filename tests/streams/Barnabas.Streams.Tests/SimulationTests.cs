@@ -41,7 +41,8 @@ public sealed class SimulationTests
         },
     };
 
-    // Six consecutive seeds cover each combination of group protocol and processing guarantee. The first two use exactly-once with each protocol.
+    // Six consecutive seeds cover each combination of group protocol and processing guarantee. The first and the regression seed use exactly-once,
+    // one with each protocol.
     public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(6, 587617670)];
 
     public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.SlowRange(3, 99426709)];

@@ -8,7 +8,7 @@ namespace Barnabas.Streams.Tests;
 public sealed class SlowProcessorTests
 {
     [Theory]
-    [InlineData(ProcessingGuarantee.AtLeastOnce)]
+    [LongScenarioData(ProcessingGuarantee.AtLeastOnce)]
     [InlineData(ProcessingGuarantee.ExactlyOnceV2)]
     public async Task All_partitions_commit_and_punctuate_in_the_middle_of_a_backlog(ProcessingGuarantee guarantee)
     {

@@ -15,7 +15,7 @@ public sealed class StoreReconfigurationTests
     private readonly ConcurrentQueue<string?> _events = new();
 
     [Theory]
-    [InlineData(ProcessingGuarantee.AtLeastOnce)]
+    [LongScenarioData(ProcessingGuarantee.AtLeastOnce)]
     [InlineData(ProcessingGuarantee.ExactlyOnceV2)]
     public Task A_table_keeps_its_rows_when_topology_optimization_is_turned_on_and_off(ProcessingGuarantee guarantee) =>
         Simulation.RunAsync(1, Simulated.OneNode, async world =>

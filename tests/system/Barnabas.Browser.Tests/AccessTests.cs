@@ -78,6 +78,7 @@ public sealed class AccessTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_read_only_console_hides_the_edit_controls()
     {
         await using var cluster = await Cluster.StartAsync(options: "--read-only");

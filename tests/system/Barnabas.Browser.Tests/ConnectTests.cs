@@ -73,8 +73,9 @@ public sealed class ConnectTests
     }
 
     [Theory]
+    [LongScenario]
     [InlineData(1400, "ko")]
-    [LongScenarioData(390, "en")]
+    [InlineData(390, "en")]
     public async Task A_sink_is_shown_with_its_topics_and_lag_and_offsets_and_diagnosis(int width, string language)
     {
         await using var node = await StartedNode.StartAsync("--connect", "--connect-listener", "CONNECT");

@@ -81,6 +81,7 @@ public sealed class SafeguardTests(SharedConsole console) : IClassFixture<Shared
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_page_of_a_topic_follows_its_deletion_and_recreation()
     {
         await console.CreateTopicAsync("reborn", 1, (null, "old-1"), (null, "old-2"));
@@ -122,6 +123,7 @@ public sealed class SafeguardTests(SharedConsole console) : IClassFixture<Shared
     }
 
     [Fact]
+    [LongScenario]
     public async Task Records_behind_an_open_transaction_and_failed_requests_are_reported()
     {
         await console.CreateTopicAsync("pending");
@@ -149,6 +151,7 @@ public sealed class SafeguardTests(SharedConsole console) : IClassFixture<Shared
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_remedy_has_its_button_and_deleting_a_connector_says_that_its_offsets_are_kept()
     {
         var config = new Dictionary<string, string>

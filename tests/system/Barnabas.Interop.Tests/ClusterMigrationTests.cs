@@ -23,7 +23,9 @@ public sealed class ClusterMigrationTests
     public async Task A_group_that_moves_sees_every_record_once_although_the_mirror_and_a_broker_on_each_side_are_killed()
     {
         var kafka = Distribution.ApacheKafka();
-        await using var source = await NodeCluster.StartAsync([kafka, kafka, kafka], Settings);
+        // A run without the long scenarios starts only one JVM for the source.
+        var other = LongScenario.IsIncluded ? kafka : Distribution.Barnabas;
+        await using var source = await NodeCluster.StartAsync([other, kafka, other], Settings);
         await using var target = await NodeCluster.StartAsync([.. Enumerable.Repeat(Distribution.Barnabas, 3)], Settings);
         string[] atSource = ["--bootstrap-server", source.Bootstrap, "--topic", Topic];
         string[] mirror = ["mirror", "--from", source.Bootstrap, "--to", target.Bootstrap];

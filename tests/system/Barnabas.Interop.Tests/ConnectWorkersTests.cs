@@ -60,7 +60,8 @@ public sealed class ConnectWorkersTests
     }
 
     [Theory]
-    [LongScenarioData(false)]
+    [LongScenario]
+    [InlineData(false)]
     [InlineData(true)]
     public async Task Java_and_Barnabas_workers_share_tasks_and_fail_over_to_each_other(bool javaLeads)
     {

@@ -13,6 +13,8 @@ public sealed class DataDirectoryTests
         Distribution kafka = Distribution.ApacheKafka(),
             first = barnabasFirst ? Distribution.Barnabas : kafka,
             second = barnabasFirst ? kafka : Distribution.Barnabas;
+        // Each of Apache Kafka's tools starts a JVM.
+        var tools = LongScenario.IsIncluded ? kafka : Distribution.Barnabas;
         Peers.Sensors();
         var client = ExternalClient.Get("confluent-kafka");
         using var rows = new SensorRows();
@@ -21,7 +23,7 @@ public sealed class DataDirectoryTests
         await using (var server = await ServerProcess.StartAsync(first, folder))
         {
             (
-                await kafka.RunAsync(
+                await tools.RunAsync(
                     "kafka-topics",
                     "--bootstrap-server",
                     server.Bootstrap,
@@ -36,24 +38,24 @@ public sealed class DataDirectoryTests
             ).EnsureSuccess();
             await client.ProduceAsync(server.Bootstrap, Topic, rows.File, "zstd");
             rows.AssertAll("before the move", await client.ConsumeAsync(server.Bootstrap, Topic, "g1", rows.Count));
-            topicId = await DescribeAsync(kafka, server.Bootstrap);
+            topicId = await DescribeAsync(tools, server.Bootstrap);
             await server.StopAsync();
         }
         await using (var server = await ServerProcess.StartAsync(second, folder))
         {
-            Assert.Equal(topicId, await DescribeAsync(kafka, server.Bootstrap));
+            Assert.Equal(topicId, await DescribeAsync(tools, server.Bootstrap));
             rows.AssertAll("after the move", await client.ConsumeAsync(server.Bootstrap, Topic, "g2", rows.Count));
-            Assert.Equal(rows.Count, await CommittedAsync(kafka, server.Bootstrap, "g1"));
+            Assert.Equal(rows.Count, await CommittedAsync(tools, server.Bootstrap, "g1"));
             await client.ProduceAsync(server.Bootstrap, Topic + "-second", rows.File, "lz4");
             await server.StopAsync();
         }
         await using (var server = await ServerProcess.StartAsync(first, folder))
         {
-            Assert.Equal(topicId, await DescribeAsync(kafka, server.Bootstrap));
+            Assert.Equal(topicId, await DescribeAsync(tools, server.Bootstrap));
             rows.AssertAll("after migrating back", await client.ConsumeAsync(server.Bootstrap, Topic, "g3", rows.Count));
             rows.AssertAll("written by the second broker", await client.ConsumeAsync(server.Bootstrap, Topic + "-second", "g4", rows.Count));
-            Assert.Equal(rows.Count, await CommittedAsync(kafka, server.Bootstrap, "g1"));
-            Assert.Equal(rows.Count, await CommittedAsync(kafka, server.Bootstrap, "g2"));
+            Assert.Equal(rows.Count, await CommittedAsync(tools, server.Bootstrap, "g1"));
+            Assert.Equal(rows.Count, await CommittedAsync(tools, server.Bootstrap, "g2"));
         }
     }
 
@@ -121,16 +123,16 @@ public sealed class DataDirectoryTests
         await server.StopAsync();
     }
 
-    private static async Task<string> DescribeAsync(Distribution kafka, string bootstrap)
+    private static async Task<string> DescribeAsync(Distribution tools, string bootstrap)
     {
-        var described = (await kafka.RunAsync("kafka-topics", "--bootstrap-server", bootstrap, "--describe", "--topic", Topic)).EnsureSuccess().Output;
+        var described = (await tools.RunAsync("kafka-topics", "--bootstrap-server", bootstrap, "--describe", "--topic", Topic)).EnsureSuccess().Output;
         var topic = described[described.IndexOf("TopicId: ", StringComparison.Ordinal)..];
         return topic[..topic.IndexOf('\n', StringComparison.Ordinal)];
     }
 
-    private static async Task<long> CommittedAsync(Distribution kafka, string bootstrap, string group)
+    private static async Task<long> CommittedAsync(Distribution tools, string bootstrap, string group)
     {
-        var described = (await kafka.RunAsync("kafka-consumer-groups", "--bootstrap-server", bootstrap, "--describe", "--group", group)).EnsureSuccess();
+        var described = (await tools.RunAsync("kafka-consumer-groups", "--bootstrap-server", bootstrap, "--describe", "--group", group)).EnsureSuccess();
         return described
             .Lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(columns => columns.Length > 5 && columns[1] == Topic)

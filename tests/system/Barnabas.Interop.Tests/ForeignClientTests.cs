@@ -16,7 +16,7 @@ public sealed class ForeignClientTests(ForeignClientTests.Node node) : IClassFix
         {
             if (Environment.GetEnvironmentVariable("BARNABAS_PEERS") is null || Environment.GetEnvironmentVariable("BARNABAS_SENSORS") is null)
                 return;
-            Rows = new SensorRows();
+            Rows = new SensorRows(LongScenario.IsIncluded ? int.MaxValue : 1500);
             Server = await ServerProcess.StartAsync(Distribution.Barnabas, Folder);
         }
 

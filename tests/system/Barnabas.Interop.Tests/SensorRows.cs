@@ -2,18 +2,18 @@ using System.Globalization;
 
 namespace Barnabas.Interop.Tests;
 
-/// <summary>Every row of the sensors' CSV files as <c>key TAB json</c> lines, spread over five sensors.</summary>
+/// <summary>The rows of the sensors' CSV files as <c>key TAB json</c> lines, spread over five sensors.</summary>
 internal sealed class SensorRows : IDisposable
 {
     private const int Sensors = 5;
     private readonly Dictionary<string, List<string>> byKey = [];
 
-    public SensorRows()
+    public SensorRows(int maxRowsPerFile = int.MaxValue)
     {
         File = Path.GetTempFileName();
         using var output = new StreamWriter(File);
         foreach (var csv in Directory.EnumerateFiles(Peers.Sensors(), "*.csv").Order(StringComparer.Ordinal))
-        foreach (var line in System.IO.File.ReadLines(csv).Skip(1))
+        foreach (var line in System.IO.File.ReadLines(csv).Skip(1).Take(maxRowsPerFile))
         {
             var comma = line.IndexOf(',', StringComparison.Ordinal);
             var time = DateTimeOffset.Parse(line.AsSpan(0, comma), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);

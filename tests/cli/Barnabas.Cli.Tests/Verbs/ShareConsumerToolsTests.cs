@@ -56,7 +56,7 @@ public sealed class ShareConsumerToolsTests(BrokerFixture broker) : IClassFixtur
 
     [Theory]
     [InlineData("sync")]
-    [InlineData("auto")]
+    [LongScenarioData("auto")]
     public async Task Verifiable_share_consumer_events_match_Kafka(string mode)
     {
         var topic = $"verified-{mode}";

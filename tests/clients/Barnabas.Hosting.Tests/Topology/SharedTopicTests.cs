@@ -26,7 +26,7 @@ public sealed class SharedTopicTests
     private readonly List<int> _billed = [];
     private bool _isBillingDown;
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(3)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(3)];
 
     [Fact]
     public async Task Handler_classes_of_separate_modules_each_receive_every_record_and_a_repeated_class_receives_it_once()

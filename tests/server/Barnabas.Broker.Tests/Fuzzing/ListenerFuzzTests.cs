@@ -99,9 +99,9 @@ public sealed class ListenerFuzzTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(CompressionType.Gzip)]
-    [InlineData(CompressionType.Snappy)]
-    [InlineData(CompressionType.Lz4)]
+    [LongScenarioData(CompressionType.Gzip)]
+    [LongScenarioData(CompressionType.Snappy)]
+    [LongScenarioData(CompressionType.Lz4)]
     [InlineData(CompressionType.Zstd)]
     public async Task A_decompression_bomb_is_rejected_within_the_memory_limit(CompressionType codec)
     {

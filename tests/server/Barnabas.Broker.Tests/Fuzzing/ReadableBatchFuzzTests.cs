@@ -86,7 +86,7 @@ public sealed class ReadableBatchFuzzTests(BatchReaders readers) : IClassFixture
     public async Task A_mutated_batch_is_rejected_or_readable()
     {
         var accepted = 0;
-        foreach (var seed in FuzzSeeds.From([.. Enumerable.Range(1, 400)]))
+        foreach (var seed in FuzzSeeds.From([.. Enumerable.Range(1, LongScenario.IsIncluded ? 400 : 100)]))
         {
             var random = new Random(seed);
             var encoding = BatchEncodings.All[random.Next(BatchEncodings.All.Count)];

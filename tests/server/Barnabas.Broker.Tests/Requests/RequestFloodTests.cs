@@ -24,6 +24,7 @@ public sealed class RequestFloodTests
         List<string> excessive = [];
         var flood = new RequestFlood(node.Port, maxRequestBytes: 16 * 1024, longStringLength: 1000)
         {
+            SendsOldestVersion = LongScenario.IsIncluded,
             Observe = async (request, exchange) =>
             {
                 var before = GC.GetTotalAllocatedBytes();

@@ -32,7 +32,7 @@ public sealed class GroupDurabilityTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
+    [LongScenarioData(false)]
     [InlineData(true)]
     public async Task A_share_group_keeps_its_start_offset_archived_records_and_delivery_counts_after_a_restart(bool isKilled)
     {

@@ -89,7 +89,7 @@ public sealed class PhysicalDiskTests : DiskContract, IDisposable
         {
             var buffer = new byte[length];
             var read = isDirect ? Disk.ReadUncached(path, buffer, position) : UncachedReads.ReadAndEvict(handle, buffer, position);
-            Assert.Equal(content.Skip(position).Take(length), buffer[..read]);
+            Assert.True(content.Skip(position).Take(length).SequenceEqual(buffer[..read]), $"The {length} bytes at {position} differ.");
         }
 
         var after = UncachedReads.ResidencyOf(handle, 0, 1025);

@@ -29,7 +29,7 @@ public sealed class MovedVotersTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
+    [LongScenarioData(2)]
     public void The_voter_with_the_longest_log_finds_the_others_if_it_is_the_only_bootstrap_server(int seed)
     {
         var world = new FormationWorld(seed);

@@ -66,7 +66,8 @@ public sealed class PipelineAlertTests
         ["an expired certificate"] = ("KafkaCertificateExpired", [(Expiry, _ => 0)]),
     };
 
-    public static TheoryData<string> CaseNames => new(Cases.Keys);
+    // A run without the long scenarios has the first case of each alert.
+    public static TheoryData<string> CaseNames => [.. Cases.Keys.DistinctBy(name => LongScenario.IsIncluded ? name : Cases[name].Alert)];
 
     internal static IEnumerable<string> Alerts => Cases.Values.Select(one => one.Alert).OfType<string>();
 
@@ -75,6 +76,7 @@ public sealed class PipelineAlertTests
     public Task A_situation_fires_only_its_alert(string name) => AssertAsync(35, Cases[name].Series, Cases[name].Alert);
 
     [Theory]
+    [LongScenario]
     [InlineData(0, """absent(ALERTS{alertname="KafkaConsumerStalled"})""")]
     [InlineData(1, """ALERTS{alertname="KafkaConsumerStalled"}""")]
     public Task A_stalled_group_stops_firing_after_a_day_only_if_it_has_no_members(int members, string query) =>

@@ -11,7 +11,7 @@ namespace Barnabas.Testing.Tests.Proof;
 [Collection(Alone.Name)]
 public sealed class ReplayTests
 {
-    public static TheoryData<int> TieringSeeds => [.. TestSeeds.Range(4)];
+    public static TheoryData<int> TieringSeeds => [.. TestSeeds.SlowRange(4)];
 
     [Theory]
     [InlineData(2)]

@@ -12,9 +12,9 @@ public sealed class FullDiskTransactionTests
 
     [Theory]
     [InlineData(new[] { 1, 2, 3 }, true, 10)]
-    [InlineData(new[] { 1, 2, 3 }, false, 1.2)]
+    [LongScenarioData(new[] { 1, 2, 3 }, false, 1.2)]
     [InlineData(new[] { 2, 3 }, false, 10)]
-    [InlineData(new[] { 2, 3 }, true, 1.2)]
+    [LongScenarioData(new[] { 2, 3 }, true, 1.2)]
     [InlineData(new[] { 1, 2 }, true, 10)]
     public void A_transaction_ends_while_too_few_replicas_have_space_and_clients_still_cannot_write(int[] full, bool commits, double secondsFull)
     {

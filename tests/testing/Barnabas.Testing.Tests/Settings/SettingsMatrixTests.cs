@@ -6,7 +6,7 @@ namespace Barnabas.Testing.Tests.Settings;
 
 /// <summary>
 /// Runs the <see cref="MatrixWorkload"/> with each Boolean setting inverted and with each value of each enumerated setting. The cases come from the key tables,
-/// so a new key joins automatically. A run without the long scenarios has a quarter of them.
+/// so a new key joins automatically. A run without the long scenarios has a twelfth of them.
 /// </summary>
 public sealed class SettingsMatrixTests
 {
@@ -19,7 +19,7 @@ public sealed class SettingsMatrixTests
         ["security.inter.broker.protocol=SASL_SSL"] = "security.inter.broker.protocol",
     };
 
-    public static TheoryData<string, string> Settings() => [.. AllSettings().Where((_, index) => LongScenario.IsIncluded || index % 4 == 0)];
+    public static TheoryData<string, string> Settings() => [.. AllSettings().Where((_, index) => LongScenario.IsIncluded || index % 12 == 0)];
 
     [Theory]
     [MemberData(nameof(Settings))]

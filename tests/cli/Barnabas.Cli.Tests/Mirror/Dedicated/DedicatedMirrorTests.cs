@@ -95,6 +95,7 @@ public sealed class DedicatedMirrorTests : IAsyncLifetime
     }
 
     [Fact]
+    [LongScenario]
     public async Task Two_processes_without_the_REST_API_discover_new_topics_and_fail_over()
     {
         string[] settings = ["tasks.max=4", "refresh.topics.interval.seconds=1"];

@@ -90,9 +90,10 @@ public sealed class MigrationAclTests
     }
 
     [Theory]
-    [LongScenarioData(true, AclOperation.DescribeConfigs)]
+    [LongScenario]
+    [InlineData(true, AclOperation.DescribeConfigs)]
     [InlineData(false, AclOperation.All)]
-    [LongScenarioData(false, AclOperation.Write)]
+    [InlineData(false, AclOperation.Write)]
     public async Task A_copied_topic_that_is_denied_is_deferred_and_resumes_without_duplicates(bool isOnSource, AclOperation operation)
     {
         await using var secured = await MirroredCluster.StartAsync(

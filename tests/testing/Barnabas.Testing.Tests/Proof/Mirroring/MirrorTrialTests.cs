@@ -6,7 +6,9 @@ namespace Barnabas.Testing.Tests.Proof.Mirroring;
 public sealed class MirrorTrialTests
 {
     private const int SeedCount = 9;
-    private static readonly int[] s_regressions = [19, 54, 1236, 1323, 1401, 1611, 99426760];
+
+    // TopicDirectionTests covers the fault of 1323 and 1401 directly, and SyncedOffsetTests that of 99426760.
+    private static readonly int[] s_regressions = LongScenario.IsIncluded ? [19, 54, 1236, 1323, 1401, 1611, 99426760] : [19, 54, 1236, 1611];
 
     [Fact]
     public void Disaster_recovery_skips_and_loops_no_record_under_faults()
