@@ -4,6 +4,8 @@ namespace Barnabas.Schemas.Avro;
 /// <remarks>Unlike in Java, an invalid default does not count as a default, and only a lenient check lets a number change its scale or unit.</remarks>
 internal sealed class AvroCompatibility(bool isLenient)
 {
+    private const string Lenient = "If all consumers read with the writer's schema, as Connect's sinks do, set the subject's compatibilityPolicy to LENIENT.";
+
     private readonly Dictionary<(AvroType Reader, AvroType Writer), Problem[]> _results = [];
     private readonly Dictionary<AvroType, ILookup<string, AvroType>> _branchesByName = [];
     private readonly WorkBudget _budget = new("check its compatibility");
@@ -34,11 +36,11 @@ internal sealed class AvroCompatibility(bool isLenient)
         if (!CanRead(reader.Kind, writer.Kind))
             return [new("TYPE_MISMATCH", at, () => $"has type {reader} in the reader schema, which cannot read the writer's type {writer}.")];
         if (!isLenient && AvroDecimal.Of(reader)?.Scale - AvroDecimal.Of(writer)?.Scale is not (null or 0))
-            return [new("DECIMAL_SCALE_MISMATCH", at, () => "has another scale in the reader schema, which would change the writer's values.")];
+            return [new("DECIMAL_SCALE_MISMATCH", at, () => $"has another scale in the reader schema, which would change the writer's values. {Lenient}")];
         if (!isLenient && AvroTimes.HaveDifferentUnits(reader, writer))
             return
             [
-                new("TIME_UNIT_MISMATCH", at, () => $"is a {reader.LogicalType} in the reader schema, which would misread the writer's {writer.LogicalType}."),
+                new("TIME_UNIT_MISMATCH", at, () => $"is a {reader.LogicalType} in the reader schema, but a {writer.LogicalType} in the writer's. {Lenient}"),
             ];
         if (reader.Kind is AvroKind.Array or AvroKind.Map)
             return Compare(reader.Items, writer.Items, at.Enter(reader.Kind == AvroKind.Array ? "/items" : "/values"));
