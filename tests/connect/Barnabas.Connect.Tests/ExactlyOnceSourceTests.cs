@@ -138,6 +138,8 @@ public sealed class ExactlyOnceSourceTests : IAsyncLifetime
         await first.SendAsync(HttpMethod.Put, "/connectors/c/config", Config("a"));
         Assert.Equal(["one"], await ReadCommittedAsync("a", 1));
         await second.SendAsync(HttpMethod.Put, "/connectors/c/config", Config("b"));
+        // Until it is fenced, the previous task can still send a new line to its own topic.
+        await TestWorker.AwaitAsync("the previous task is fenced", async () => (await KeysAsync("connect-configs", "tasks-fencing-c")).Count >= 2);
         await System.IO.File.AppendAllTextAsync(input, "two\n", TestContext.Current.CancellationToken);
         Assert.Equal(["two"], await ReadCommittedAsync("b", 1));
         Assert.Equal(2, (await KeysAsync("connect-configs", "tasks-fencing-c")).Count);
