@@ -52,14 +52,11 @@ public sealed partial class DocumentationLinkTests
         var tests = rows.Select(row => row.Split('|')[^2].Trim(' ', '`')).Where(cell => cell != "test").Select(cell => cell.Split('/')).ToList();
         var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "tests")).SelectMany(Directory.GetDirectories).ToList();
         Assert.NotEmpty(tests);
-        Assert.All(
-            tests,
-            test =>
-            {
-                var project = projects.Single(path => Path.GetFileName(path) == $"Barnabas.{test[0]}.Tests");
-                Assert.NotEmpty(Directory.GetFiles(project, $"{test[1]}.cs", SearchOption.AllDirectories));
-            }
-        );
+        Assert.All(tests, test =>
+        {
+            var project = projects.Single(path => Path.GetFileName(path) == $"Barnabas.{test[0]}.Tests");
+            Assert.NotEmpty(Directory.GetFiles(project, $"{test[1]}.cs", SearchOption.AllDirectories));
+        });
     }
 
     private static IEnumerable<string> Pages()
